@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test test-servers test-all test-extended quick scenarios-update docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim check lab exercise robustness differential bench bench-backup images charts package test-packages crds lint
+.PHONY: help build up down run test test-servers test-all test-extended quick scenarios-update docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim check lab exercise robustness soak differential bench bench-backup images charts package test-packages crds lint
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -94,6 +94,9 @@ exercise: ## write Raft's rules yourself, in MyRules.cs, and let the simulator g
 robustness: ## inject faults into a cluster of real processes (MINUTES=60, SEED=7 repeats the faults; SKIP_SYNCS=log or store must fail)
 	@tests/Integration/Robustness/run.sh --minutes $(or $(MINUTES),5) $(if $(SEED),--seed $(SEED)) \
 		$(if $(SKIP_SYNCS),--skip-syncs '$(SKIP_SYNCS)')
+
+soak: ## let clients come and go for MINUTES=60, and check that nothing in a member grows (LEAK=1 must fail)
+	@tests/Integration/Robustness/run.sh --minutes $(or $(MINUTES),60) --soak $(if $(LEAK),--leak)
 
 differential: ## compare responses to random requests against etcd (SEQUENCES=5000 SEED=1, SEED=17 replays one sequence)
 	@tests/Integration/Differential/run.sh --sequences $(or $(SEQUENCES),$(if $(SEED),1,500)) --seed $(or $(SEED),1)

@@ -33,6 +33,9 @@ public sealed class StoreView : IDisposable
     /// <summary>The oldest revision that this view can read, or -1 before the first compaction.</summary>
     public long CompactedRevision => State.CompactedRevision;
 
+    /// <inheritdoc cref="KeyValueStore.HasCompactionWork"/>
+    public bool HasCompactionWork => State.HasCompactionWork;
+
     /// <summary>The replicated clock: the latest timestamp of any applied command.</summary>
     public long ClockUnixMs => State.Sessions.ClockUnixMs;
 

@@ -92,7 +92,9 @@ internal sealed class EventLoop
         Snapshots = new SnapshotSender(Consensus, ports, Inbox, _applyQueue, _applier, _halt);
         _logCompactor = new LogCompactor(options, Consensus, ports, Inbox, Snapshots, _halt);
         SpareLog = new SpareLogKeeper(options, Consensus, ports, Inbox, Snapshots);
-        _snapshotInstaller = new SnapshotInstaller(ports.State, _applier, _leaseExpiry, _proposalQueue, _logCompactor, Membership);
+        _snapshotInstaller = new SnapshotInstaller(
+            ports.State, _applyQueue, _applier, _leaseExpiry, _proposalQueue, _logCompactor, Membership,
+            write => ports.Log.Append(write, PostWritten));
         _outbox = new Outbox(ports.Peers, Snapshots);
 
         _logCompactor.Recover([.. recovery.State.Entries.TakeWhile(entry => entry.Id.Index <= recovery.State.Applied)]);
@@ -211,8 +213,7 @@ internal sealed class EventLoop
         if (output.PersistSequence > 0)
         {
             CommitBatching.CountWrite();
-            _ports.Log.Append(
-                new LogWrite(output.PersistSequence, output.HardState, output.Entries, output.InstallSnapshot?.Last), PostWritten);
+            _snapshotInstaller.Append(new LogWrite(output.PersistSequence, output.HardState, output.Entries, output.InstallSnapshot?.Last));
         }
 
         if (output.Committed.Count > 0)

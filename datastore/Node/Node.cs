@@ -162,6 +162,10 @@ public sealed class Node
     /// <exception cref="RequestRejectedException">No leader confirmed the read in time.</exception>
     public Task<LogIndex> ReadBarrierAsync() => _loop.Reads.WaitAsync(isFromPeer: false);
 
+    /// <inheritdoc cref="ReadBarrierAsync()"/>
+    /// <param name="caller">If it leaves, the read is rejected.</param>
+    public Task<LogIndex> ReadBarrierAsync(ICaller caller) => _loop.Reads.WaitAsync(isFromPeer: false, caller);
+
     /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist.</summary>
     /// <exception cref="RequestRejectedException">No leader responded in time.</exception>
     public async Task<LeaseKeepAliveResponse> RenewLeaseAsync(LeaseKeepAliveRequest request) =>

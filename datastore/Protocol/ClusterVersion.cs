@@ -38,6 +38,9 @@ public static class ClusterVersion
     /// <summary>The first version in which a leader hands the ages of its leases to its successor.</summary>
     public const uint LeaseAges = 7;
 
+    /// <summary>The first version in which a change of users or roles does not reject the commands of other users.</summary>
+    public const uint PasswordStamps = 7;
+
     /// <summary>The highest version that this software supports.</summary>
     public const uint Latest = 7;
 
@@ -45,6 +48,7 @@ public static class ClusterVersion
     public static uint RequiredBy(Command command) => command.OperationCase switch
     {
         Command.OperationOneofCase.RaiseClusterVersion => Math.Max(3, command.RaiseClusterVersion.Version),
+        _ when command is { Identity.HasPasswordStamp: true } or { GrantToken.HasPasswordStamp: true } => PasswordStamps,
         Command.OperationOneofCase.SetQuota => Quotas,
         _ when command.Origin is not null || command.PermitsPassword => OriginsAndHealth,
         _ => Initial,

@@ -16,7 +16,7 @@ public static class TenantTables
 
     /// <summary>Adds up the rows of all members, and sorts them by time.</summary>
     /// <param name="column">One of <see cref="Groups"/>, or null to distinguish all three.</param>
-    public static LoadResponse Sum(IEnumerable<LoadResponse> members, string? column, int limit)
+    public static LoadResponse Sum(IReadOnlyCollection<LoadResponse> members, string? column, int limit)
     {
         var sums =
             from row in members.SelectMany(static member => member.Rows)
@@ -38,16 +38,40 @@ public static class TenantTables
         // A watch takes no request time, so its events count as the time for sending them at 100 MB/s.
         var sorted = sums.OrderByDescending(static row => Math.Max(row.SecondsPerSecond, row.BytesPerSecond / 1e8))
             .ThenByDescending(static row => row.Watches);
-        return new() { Rows = { sorted.Take(limit) } };
+        var holdings =
+            from one in members.SelectMany(static member => member.Holdings)
+            group one by (one.User, one.Address) into same
+            select new Holding
+            {
+                User = same.Key.User,
+                Address = same.Key.Address,
+                Connections = same.Sum(static one => one.Connections),
+                Streams = same.Sum(static one => one.Streams),
+                Calls = same.Sum(static one => one.Calls),
+                Watches = same.Sum(static one => one.Watches),
+                Bytes = same.Sum(static one => one.Bytes),
+            };
+        return new() { Rows = { sorted.Take(limit) }, Holdings = { holdings.OrderByDescending(static one => one.Bytes).Take(limit) } };
     }
 
-    public static string Format(LoadResponse load) => Table(
-        ["CLIENT", "METHOD", "PREFIX", "REQUESTS/S", "BYTES/S", "MS/S", "WATCHES"],
-        load.Rows.Select(static row => new[]
-        {
-            KeyText.Of(row.Client), KeyText.Of(row.Method), Name(row.Prefix, "-"), Number(row.RequestsPerSecond, "0.0"),
-            Bytes((long)row.BytesPerSecond), Number(row.SecondsPerSecond * 1000, "0.0"), Number(row.Watches),
-        }));
+    public static string Format(LoadResponse load)
+    {
+        var rows = Table(
+            ["CLIENT", "METHOD", "PREFIX", "REQUESTS/S", "BYTES/S", "MS/S", "WATCHES"],
+            load.Rows.Select(static row => new[]
+            {
+                KeyText.Of(row.Client), KeyText.Of(row.Method), Name(row.Prefix, "-"), Number(row.RequestsPerSecond, "0.0"),
+                Bytes((long)row.BytesPerSecond), Number(row.SecondsPerSecond * 1000, "0.0"), Number(row.Watches),
+            }));
+        var holdings = Table(
+            ["USER", "ADDRESS", "CONNECTIONS", "STREAMS", "CALLS", "WATCHES", "MEMORY"],
+            load.Holdings.Select(static one => new[]
+            {
+                one.User.Length == 0 ? "-" : KeyText.Of(one.User), KeyText.Of(one.Address), Number(one.Connections), Number(one.Streams),
+                Number(one.Calls), Number(one.Watches), Bytes(one.Bytes),
+            }));
+        return load.Holdings.Count == 0 ? rows : $"{rows}\n\n{holdings}";
+    }
 
     public static string Format(UsageResponse usage, bool hasBars)
     {

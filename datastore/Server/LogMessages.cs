@@ -188,6 +188,11 @@ internal static partial class LogMessages
         + "Find the program that leaks connections, or raise the descriptor limit")]
     public static partial void RejectingConnections(this ILogger logger, string listener, long max, long descriptors);
 
+    [LoggerMessage(
+        109, LogLevel.Warning,
+        "Refusing further {Things} of {Caller}. The largest holders are: {Largest}. Find the program that leaks them, or add memory")]
+    public static partial void RefusingCaller(this ILogger logger, string things, string caller, string largest);
+
     [LoggerMessage(100, LogLevel.Warning, "{Notice}")]
     public static partial void SettingNotice(this ILogger logger, string notice);
 

@@ -77,10 +77,11 @@ internal sealed class RequestPipeline
         if (method is not null && listeners != Listeners.Peer)
         {
             var calls = Get<CallLimiter>();
+            var isStream = CallLimiter.IsStream(method.Name, method.Type is MethodType.ServerStreaming or MethodType.DuplexStreaming);
             pipeline.Use(next => context =>
             {
                 metrics?.Clients.Count(context);
-                return calls.AdmitAsync(context, next, metrics);
+                return calls.AdmitAsync(context, next, isStream, metrics);
             });
         }
 

@@ -90,6 +90,13 @@ internal static class ServerApplication
         services.AddSingleton<CallerAuthenticator>();
         services.AddSingleton<AuthService>();
         services.AddSingleton<MemberHost>();
+        services.AddSingleton(provider =>
+        {
+            var writes = provider.GetRequiredService<WriteGate>();
+            return new CallerAccounts(
+                options, DescriptorLimits.Detected.ClientConnections, () => writes.Waiting, TimeProvider.System,
+                provider.GetRequiredService<ILogger<CallerAccounts>>());
+        });
         services.AddSingleton<CallLimiter>();
         services.AddSingleton<RequestBudget>();
         services.AddSingleton<MetadataAdmission>();

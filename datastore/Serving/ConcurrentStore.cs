@@ -102,6 +102,10 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>Writes all of the transaction's changes atomically. The changes are visible to all views opened afterwards.</summary>
     public void Commit(StoreTransaction transaction)
     {
+        // Tokens change first. Otherwise, a reader could find a revoked token together with the password that has revoked it.
+        for (var i = 0; i < transaction.TokenChanges.Count; i++)
+            Tokens.Apply(transaction.TokenChanges[i]);
+
         var (growth, obsoleteBytes) = (transaction.LiveGrowth, transaction.ObsoleteBytes);
         lock (_live.Gate)
         {
@@ -116,8 +120,6 @@ public sealed class ConcurrentStore : IDisposable
             Volatile.Write(ref _writtenBytes, _writtenBytes + Math.Max(0, growth + obsoleteBytes));
         }
 
-        for (var i = 0; i < transaction.TokenChanges.Count; i++)
-            Tokens.Apply(transaction.TokenChanges[i]);
         Operations.Add(transaction.Operations);
     }
 

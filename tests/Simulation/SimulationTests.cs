@@ -61,8 +61,8 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0x25abfe97d2214d88UL)]
-    [InlineData(2, 0x4b20730ba9a3a606UL)]
+    [InlineData(1, 0xf399cb7fadb7660bUL)]
+    [InlineData(2, 0xadae8d16575c8516UL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {
         var simulator = new Simulator(seed);

@@ -32,6 +32,14 @@ internal static class Resignation
     /// <summary>Prefers the longest log, because a leader that is cut off cannot bring its successor up to date.</summary>
     private static Progress? FindSuccessor(RaftState raft, LeaderState leader) => leader.Members
         .Where(member => member.Id != raft.Id && member.IsFit && member.Match >= raft.CommitIndex)
-        .Where(member => member.Ailment == Ailment.None || Diagnosis.Of(raft) != Ailment.SlowDisk)
+        .Where(member => member.Health is not null || !raft.ReportsHealth) // until its first report, a member may be just as sick
+        .Where(member => Diagnosis.Of(raft) switch
+        {
+            Ailment.SlowDisk => member.Ailment == Ailment.None,
+
+            // If all volumes are full, all stores stall, but each member notices that at another moment.
+            Ailment.StalledStore => member.Health is not { } report || report.Applied > raft.LastApplied,
+            _ => true,
+        })
         .MaxBy(static member => (member.Match, member.Ailment == Ailment.None));
 }

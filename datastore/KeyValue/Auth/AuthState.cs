@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Security.Cryptography;
 using Google.Protobuf;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Reading;
@@ -52,6 +54,12 @@ public sealed class AuthState
     public UserRecord? FindUser(string name) => UserRecords.GetValueOrDefault(name);
 
     /// <summary>
+    /// Returns a number that identifies a user's current password, or null if the user does not exist. It is never 0. The hash has a
+    /// random salt, so the number reveals nothing, and differs for a later user with the same name and password.
+    /// </summary>
+    public ulong? FindPasswordStamp(string user) => FindAccess(user)?.PasswordStamp;
+
+    /// <summary>
     /// Returns a role's permissions, or null if the role does not exist. As in etcd 3.5, the root role has no explicit permissions.
     /// </summary>
     public IReadOnlyList<Permission>? PermissionsOf(string role) => FindRole(role)?.Permissions;
@@ -86,6 +94,7 @@ public sealed class AuthState
     public StoreError? CheckRoot(AuthIdentity? identity) =>
         !IsEnabled ? CheckWhileOff(identity)
         : identity is null || identity.User.Length == 0 ? AuthError.UserEmpty
+        : HasOldPassword(identity) ? AuthError.OldRevision
         : FindAccess(identity.User) is { IsRoot: true } ? null
         : AuthError.PermissionDenied;
 
@@ -93,6 +102,7 @@ public sealed class AuthState
     public StoreError? CheckUser(AuthIdentity? identity) =>
         !IsEnabled ? CheckWhileOff(identity)
         : identity is null || identity.User.Length == 0 ? AuthError.UserEmpty
+        : HasOldPassword(identity) ? AuthError.OldRevision
         : UserRecords.ContainsKey(identity.User) ? null
         : AuthError.PermissionDenied;
 
@@ -143,11 +153,15 @@ public sealed class AuthState
         access = null;
         if (identity is null || identity.User.Length == 0 || identity.AuthRevision == 0)
             return AuthError.UserEmpty;
-        if (identity.AuthRevision < Revision)
+        if (identity.HasPasswordStamp ? HasOldPassword(identity) : identity.AuthRevision < Revision)
             return AuthError.OldRevision;
         access = FindAccess(identity.User);
         return access is null ? AuthError.PermissionDenied : null;
     }
+
+    /// <summary>A stamp that is newer than this state belongs to a login that this member has not applied yet.</summary>
+    private bool HasOldPassword(AuthIdentity identity) =>
+        identity.PasswordStamp != 0 && identity.AuthRevision < Revision && identity.PasswordStamp != FindPasswordStamp(identity.User);
 
     private UserAccess? FindAccess(string user)
     {
@@ -158,10 +172,11 @@ public sealed class AuthState
         if (FindUser(user) is not { } record)
             return null;
         var (readable, writable) = PermittedRanges.Merge(record.Roles.SelectMany(role => FindRole(role)?.Permissions ?? []));
-        access = new UserAccess(record.Roles.Contains(Root), readable, writable);
+        var stamp = BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(record.PasswordHash.Span)) | 1;
+        access = new UserAccess(record.Roles.Contains(Root), readable, writable, stamp);
         _access = _access.SetItem(user, access);
         return access;
     }
 
-    private sealed record UserAccess(bool IsRoot, PermittedRanges Readable, PermittedRanges Writable);
+    private sealed record UserAccess(bool IsRoot, PermittedRanges Readable, PermittedRanges Writable, ulong PasswordStamp);
 }

@@ -97,14 +97,14 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
     }
 
     /// <summary>
-    /// Grants a token. The proposer has verified the password at the given auth revision, so the command is rejected if users or roles have
+    /// Grants a token. The proposer has verified the password at the given auth revision, so the command is rejected if it may have
     /// changed since. The proposer also adds the token to the response, because the log contains only its hash.
     /// </summary>
     private CommandResult GrantToken(TokenGrant grant, long unixMs)
     {
         if (!State.IsEnabled)
             return new(null, AuthError.NotEnabled);
-        if (grant.AuthRevision != State.Revision)
+        if (grant.HasPasswordStamp ? grant.PasswordStamp != State.FindPasswordStamp(grant.User) : grant.AuthRevision != State.Revision)
             return new(null, AuthError.OldRevision);
         if (State.FindUser(grant.User) is null)
             return new(null, AuthError.Failed);

@@ -38,7 +38,7 @@ internal sealed class ApplyQueue(
     private Func<bool>? _isPastDeadline;
     private volatile int _lastBatchSize;
 
-    /// <summary>Whether an expensive command is running in the background.</summary>
+    /// <summary>Whether an expensive command, or other slow work, is running in the background.</summary>
     public bool HasExpensiveCommand { get; private set; }
 
     /// <summary>Whether a write is running in the background, because the store may stall it.</summary>
@@ -129,6 +129,10 @@ internal sealed class ApplyQueue(
         else
             done(halt.TryRun(write));
     }
+
+    /// <summary>Runs slow work in the background, during which the store does not change. The queue must not be busy.</summary>
+    /// <param name="done">Called in the event loop, before the next entry is applied.</param>
+    public void Pause(Action work, Action done) => RunInBackground(isExpensive: true, work, _ => done());
 
     private bool IsPastDeadline() => _deadline is { } deadline && Now >= deadline;
 

@@ -8,7 +8,10 @@ internal abstract class Input
     /// <summary>Maximum total size of the entries that this input can append to the log, in bytes.</summary>
     public virtual int Bytes => 0;
 
-    /// <summary>Whether the sender waits for a log write in any case, so that its thread may perform that write.</summary>
+    /// <summary>
+    /// Whether the sender waits for a log write in any case, so that its thread may perform that write. A client's thread must not, because
+    /// a stalled disk would hold its call beyond any timeout.
+    /// </summary>
     public virtual bool AwaitsLog => false;
 
     /// <summary>Processes the input. Only the event loop calls this method.</summary>

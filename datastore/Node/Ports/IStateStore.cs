@@ -24,9 +24,11 @@ public interface IStateStore : IOrderedStore
     IStateSnapshot TakeSnapshot();
 
     /// <summary>
-    /// Atomically and durably replaces the contents with a received snapshot. Existing views remain readable until they are disposed.
+    /// Atomically replaces the contents with a received snapshot, without waiting for the disk. Existing views remain readable until they
+    /// are disposed.
     /// </summary>
-    void Install(IReceivedSnapshot snapshot);
+    /// <returns>A slow operation that makes the replacement durable. It must run before the next write.</returns>
+    Action SwitchTo(IReceivedSnapshot snapshot);
 
     /// <summary>Whether the store compresses large values. Once it contains compressed ones, it does so for good.</summary>
     bool Compresses => false;
@@ -64,7 +66,7 @@ public interface IReceivedSnapshot : IDisposable
     /// <exception cref="InvalidDataException">The path is outside the snapshot directory.</exception>
     ValueTask WriteAsync(string path, ReadOnlyMemory<byte> data, CancellationToken cancellation);
 
-    /// <summary>Makes the files durable after all data has been received, and verifies the checksums of their blocks.</summary>
+    /// <summary>Makes the files durable after all data has been received, verifies the checksums of their blocks, and opens them.</summary>
     /// <exception cref="IOException">A file is damaged, or cannot be stored.</exception>
     ValueTask CompleteAsync(CancellationToken cancellation);
 }

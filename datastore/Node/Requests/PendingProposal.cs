@@ -55,8 +55,6 @@ internal sealed class PendingProposal(
     /// <summary>The error to report if the proposal expires before it has been appended or forwarded.</summary>
     public NodeError HoldReason { get; set; } = NodeError.NoLeader;
 
-    public override bool AwaitsLog => true;
-
     /// <summary>Whether the caller has left, and the proposal can still be dropped.</summary>
     public bool IsAbandoned => !MayTakeEffect && Caller is { HasLeft: true };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.Node.Ports;
 
 namespace Raft.Node.Requests;
 
@@ -13,6 +14,8 @@ internal sealed class PendingRead(
     /// Whether the request came from a follower. If so, this member returns the read index without waiting for it to be applied.
     /// </summary>
     public bool IsFromPeer { get; init; }
+
+    public ICaller? Caller { get; init; }
 
     public override void Process() => process(this);
 

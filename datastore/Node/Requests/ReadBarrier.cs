@@ -50,19 +50,29 @@ internal sealed class ReadBarrier
     /// Whether the request came from a follower. Such a request is rejected unless this member is the leader, and does not wait for the
     /// index to be applied here.
     /// </param>
-    public Task<LogIndex> WaitAsync(bool isFromPeer)
+    /// <param name="caller">If it leaves, the read is rejected at the next tick.</param>
+    public Task<LogIndex> WaitAsync(bool isFromPeer, ICaller? caller = null)
     {
         var read = new PendingRead(_process, _options.CompletionOptions, _intake.Limiter, _intake.NextDeadline)
         {
             IsFromPeer = isFromPeer,
+            Caller = caller,
         };
         return _intake.Submit(read).Response;
     }
 
-    /// <summary>Clears the backoff that follows a failed ReadIndex request, and removes expired reads.</summary>
+    /// <summary>Clears the backoff that follows a failed ReadIndex request, and removes the reads that have ended.</summary>
     public void Tick()
     {
         _isBackingOff = false;
+        var waiting = _rounds.Values.Concat(_awaitingApply.UnorderedItems.Select(static item => item.Element.Reads))
+            .Concat([_pending, _request?.Reads ?? []]);
+        foreach (var read in waiting.SelectMany(static reads => reads).Where(static read => !read.IsCompleted).ToList())
+        {
+            if (read.Caller?.HasLeft == true)
+                read.Reject(NodeError.Abandoned);
+        }
+
         _pending.RemoveAll(static read => read.IsCompleted);
     }
 

@@ -14,14 +14,28 @@ namespace Raft.Node.Snapshots;
 /// reset; <see cref="Recovery"/> handles a crash between these steps.
 /// </summary>
 internal sealed class SnapshotInstaller(
-    IStateStore state, Applier applier, LeaseExpiry leases, ProposalQueue proposals, LogCompactor logCompactor, MembershipView membership)
+    IStateStore state, ApplyQueue queue, Applier applier, LeaseExpiry leases, ProposalQueue proposals, LogCompactor logCompactor,
+    MembershipView membership, Action<LogWrite> append)
 {
+    /// <summary>The log writes that wait until the installed snapshot is durable, or null if it is.</summary>
+    private List<LogWrite>? _heldWrites;
+
     /// <summary>The number of snapshots installed since startup.</summary>
     public long Installed { get; private set; }
 
+    /// <summary>Starts a log write, or holds it back. The first write after a snapshot resets the log.</summary>
+    public void Append(LogWrite write)
+    {
+        if (_heldWrites is null)
+            append(write);
+        else
+            _heldWrites.Add(write);
+    }
+
+    /// <summary>Switches to the snapshot at once. Its syncs run in the background, so that the member still answers the leader.</summary>
     public void Install(SnapshotMetadata metadata, IReceivedSnapshot data)
     {
-        state.Install(data);
+        var persist = state.SwitchTo(data);
         applier.Reload();
         leases.Load(metadata.Last.Index);
         Invariant.Holds(
@@ -30,6 +44,12 @@ internal sealed class SnapshotInstaller(
         proposals.RemoveSuperseded(metadata.Last.Index);
         logCompactor.HandleSnapshot(metadata.Last.Index);
         membership.HandleChange();
-        Installed++;
+        var held = _heldWrites = [];
+        queue.Pause(persist, () =>
+        {
+            _heldWrites = null;
+            held.ForEach(append);
+            Installed++;
+        });
     }
 }

@@ -22,52 +22,44 @@ internal sealed class SnapshotSender(
 
     /// <summary>Returns a copy of the current state and a view of the same state. The caller must dispose both.</summary>
     public Task<(IStateSnapshot Files, StoreView View)> CreateAsync(ConcurrentStore store) =>
-        inbox.CallAsync<(IStateSnapshot, StoreView)>(call => Prepare(error =>
+        inbox.CallAsync<(IStateSnapshot, StoreView)>(call => Take(isWanted: static () => true, (snapshot, error) =>
         {
-            try
-            {
-                if (IsDamaged)
-                    call.Reject(NodeError.Damaged);
-                else if (error is null)
-                    call.Complete((ports.State.TakeSnapshot(), store.OpenView()));
-                else
-                    call.Fail(error);
-            }
-            catch (IOException failure)
-            {
-                call.Fail(failure); // a failed backup must not stop the member
-            }
+            if (snapshot is not null)
+                call.Complete((snapshot, store.OpenView()));
+            else if (IsDamaged)
+                call.Reject(NodeError.Damaged);
+            else
+                call.Fail(error!); // a failed backup must not stop the member
         }));
 
     /// <summary>Takes a snapshot and sends it to a follower, together with the consensus core's request message.</summary>
-    public void Send(Message message) => Prepare(error =>
+    public void Send(Message message)
     {
-        if (error is not null)
-            halt.Handle(new IOException("Failed to flush the store for a snapshot.", error));
-        if (consensus.Role != Role.Leader || consensus.Term != message.Term)
-            return;
-        try
-        {
-            if (!IsDamaged && halt.TryRun(() => Transfer(message)))
-                return;
-        }
-        catch (NoSpaceException)
-        {
-            // The consensus core asks again.
-        }
+        bool IsLeading() => consensus.Role == Role.Leader && consensus.Term == message.Term;
 
-        consensus.SnapshotSent(message.To, delivered: false);
-    });
+        Take(IsLeading, (snapshot, error) =>
+        {
+            // After a lack of space, the consensus core asks again.
+            if (error is not (null or NoSpaceException))
+                halt.Handle(error);
+            if (!IsLeading())
+                snapshot?.Dispose();
+            else if (snapshot is null)
+                consensus.SnapshotSent(message.To, delivered: false);
+            else
+                Transfer(message, snapshot);
+        });
+    }
 
     /// <summary>Returns the last index of the latest snapshot that was sent to a member, or null if its transfer has failed.</summary>
     public LogIndex? GetSentIndex(MemberId member) => _sentIndexes.TryGetValue(member, out var index) ? index : null;
 
     private bool IsDamaged => consensus.Status.Ailment == Ailment.DamagedStore;
 
-    private void Transfer(Message message)
+    private void Transfer(Message message, IStateSnapshot snapshot)
     {
         // Take the metadata from the applied record, because the store may lag behind the entries that the consensus core has returned.
-        var (record, snapshot) = (applier.Record, ports.State.TakeSnapshot());
+        var record = applier.Record;
         _sentIndexes[message.To] = record.Last.Index;
         Sent++;
         ports.Peers.SendSnapshot(
@@ -82,14 +74,31 @@ internal sealed class SnapshotSender(
     }
 
     /// <summary>
-    /// Flushes the store and then invokes the callback, so that taking the snapshot blocks the event loop for only milliseconds. While
-    /// the store is written in the background, the snapshot is postponed, because the store may be ahead of the applied record.
+    /// Takes a snapshot in the background, because its syncs can outlast an election timeout. No entry is applied meanwhile, so the
+    /// snapshot matches the applied record. The flush beforehand keeps that pause short.
     /// </summary>
-    private void Prepare(Action<Exception?> copy) => inbox.PostWhenCompleted(ports.State.FlushAsync(), error =>
-    {
-        if (queue.IsBusy)
-            queue.PostponeUntilCompleted(() => Prepare(copy));
-        else
-            copy(error);
-    });
+    /// <param name="done">Gets the snapshot or an error. It gets neither if the store is damaged, or the snapshot is not wanted.</param>
+    private void Take(Func<bool> isWanted, Action<IStateSnapshot?, Exception?> done) =>
+        inbox.PostWhenCompleted(ports.State.FlushAsync(), error =>
+        {
+            IStateSnapshot? snapshot = null;
+            if (queue.IsBusy)
+                queue.PostponeUntilCompleted(() => Take(isWanted, done));
+            else if (error is not null || IsDamaged || !isWanted())
+                done(null, error);
+            else
+                queue.Pause(Copy, () => done(snapshot, error));
+
+            void Copy()
+            {
+                try
+                {
+                    snapshot = ports.State.TakeSnapshot();
+                }
+                catch (IOException failure)
+                {
+                    error = failure;
+                }
+            }
+        });
 }

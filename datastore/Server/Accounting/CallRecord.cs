@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Diagnostics;
+using System.Net;
 using Google.Protobuf;
 using Raft.Protocol.Etcd;
 
@@ -66,13 +67,11 @@ internal sealed class CallRecord
     public static string CallerOf(HttpContext context) => context.Features.Get<CallRecord>()?.User ?? context.Connection.Id ?? "";
 
     /// <summary>Returns the name under which a call is reported: its user, or else its address.</summary>
-    public static string ClientOf(HttpContext context, CallRecord? record) =>
-        record?.User ?? context.Connection.RemoteIpAddress switch
-        {
-            null => "local",
-            { IsIPv4MappedToIPv6: true } mapped => mapped.MapToIPv4().ToString(),
-            var address => address.ToString(),
-        };
+    public static string ClientOf(HttpContext context, CallRecord? record) => record?.User ?? NameOf(context.Connection.RemoteIpAddress);
+
+    /// <param name="address">Null for a Unix socket.</param>
+    public static string NameOf(IPAddress? address) =>
+        address is null ? "local" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
 
     /// <summary>Ends the current phase. A call that fails stays in its phase until it is evaluated.</summary>
     public void Enter(CallPhase next)

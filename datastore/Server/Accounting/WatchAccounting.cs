@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
+using Raft.Server.Admission;
 using Raft.Serving.Watching;
 
 namespace Raft.Server.Accounting;
 
-/// <summary>Enters the watches of a stream and their events into the <see cref="LoadTable"/> while the stream is open.</summary>
-internal sealed class WatchAccounting(LoadTable load, HttpContext context) : IDisposable
+/// <summary>
+/// Enters the watches of a stream and their events into the <see cref="LoadTable"/> and the <see cref="CallerAccounts"/> while the stream
+/// is open.
+/// </summary>
+internal sealed class WatchAccounting(LoadTable load, CallerAccounts accounts, HttpContext context) : IDisposable
 {
+    private readonly Holder? _holder = ClientConnection.FindHolder(context);
     private readonly CallRecord _record = CallRecord.Of(context);
 
     /// <summary>Each request to create a watch gets one response, in order.</summary>
@@ -16,8 +21,13 @@ internal sealed class WatchAccounting(LoadTable load, HttpContext context) : IDi
     private readonly Dictionary<long, LoadKey> _open = [];
     private LoadKey _last;
 
+    /// <summary>Whether the caller may have another watch.</summary>
+    public bool HasRoom => _holder is null || accounts.MayWatch(_holder);
+
     public void OnCreateRequest(ByteString key)
     {
+        _holder?.Add(Resource.Watches, 1);
+
         // The watches of a stream usually have the same row, and then share its memory.
         var row = LoadKey.Of(CallRecord.ClientOf(context, _record), "Watch", key);
         lock (_requested)
@@ -34,15 +44,25 @@ internal sealed class WatchAccounting(LoadTable load, HttpContext context) : IDi
         {
             lock (_requested)
             {
-                if (_requested.TryDequeue(out var created) && !message.IsCanceled && _open.TryAdd(message.WatchId, created))
+                if (!_requested.TryDequeue(out var created))
+                {
+                    return;
+                }
+
+                if (!message.IsCanceled && _open.TryAdd(message.WatchId, created))
                 {
                     load.AddWatches(created, 1);
+                }
+                else
+                {
+                    _holder?.Add(Resource.Watches, -1);
                 }
             }
         }
         else if (message.IsCanceled && _open.Remove(message.WatchId, out var canceled))
         {
             load.AddWatches(canceled, -1);
+            _holder?.Add(Resource.Watches, -1);
         }
         else if (message.EventBytes > 0 && _open.TryGetValue(message.WatchId, out var row))
         {
@@ -52,6 +72,7 @@ internal sealed class WatchAccounting(LoadTable load, HttpContext context) : IDi
 
     public void Dispose()
     {
+        _holder?.Add(Resource.Watches, -_open.Count - _requested.Count);
         foreach (var (row, count) in _open.Values.CountBy(static row => row))
         {
             load.AddWatches(row, -count);

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
+using Raft.Server.Authentication;
+using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -7,25 +11,24 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Limits the number of open client calls, because even an idle call uses memory. Writes that wait have their own limit, so that
-/// they cannot keep other calls out. Also records the metrics for each call.
+/// Enters each client call into the <see cref="CallerAccounts"/>, because even an idle call uses memory. Also records its metrics.
 /// </summary>
-internal sealed class CallLimiter(ServerOptions options, WriteGate writes)
+internal sealed class CallLimiter(CallerAccounts accounts, CallerAuthenticator callers, MemberHost host)
 {
-    private readonly int _max = options.OpenCallsMax;
+    /// <summary>Whether the calls of a method count as <see cref="Resource.Streams"/>.</summary>
+    public static bool IsStream(string method, bool streamsResponses) =>
+        streamsResponses ? method is not ("LeaseKeepAlive" or "RangeStream") : method is "Lock" or "Campaign";
 
-    private int _open;
-
-    /// <summary>Middleware that serves a gRPC call unless it has expired or the limit is reached.</summary>
-    public Task AdmitAsync(HttpContext context, RequestDelegate next, MethodMetrics? metrics)
+    /// <summary>Middleware that serves a gRPC call unless it has expired or is refused.</summary>
+    public Task AdmitAsync(HttpContext context, RequestDelegate next, bool isStream, MethodMetrics? metrics)
     {
         var call = CallMetrics.Start(metrics);
 
         // A retry after a timeout can have a timeout of zero. gRPC for ASP.NET Core would run it without any deadline.
         var hasExpired = context.Request.Headers.GrpcTimeout.Count > 0 && CallDeadline.Of(context).Timeout == TimeSpan.Zero;
-        if (!hasExpired && TryStart())
+        if (!hasExpired && TryStart(context, isStream, acceptsCertificate: true) is { } place)
         {
-            return ServeAsync(context, next, call);
+            return ServeAsync(context, next, call, place);
         }
 
         EarlyRejection.Respond(context, hasExpired ? CallDeadline.Exceeded : AdmissionErrors.TooManyCalls);
@@ -33,26 +36,37 @@ internal sealed class CallLimiter(ServerOptions options, WriteGate writes)
         return Task.CompletedTask;
     }
 
-    /// <summary>
-    /// Admits a call, or returns false if the limit has been reached. Invoke <see cref="End"/> when an admitted call completes.
-    /// </summary>
-    public bool TryStart()
+    /// <summary>Admits a call, or returns null. Dispose the place when the call completes.</summary>
+    /// <param name="acceptsCertificate">Whether a client certificate can identify the user.</param>
+    public Place? TryStart(HttpContext context, bool isStream, bool acceptsCertificate)
     {
-        if (Interlocked.Increment(ref _open) - writes.Waiting <= _max)
+        var connection = context.Features.GetRequiredFeature<ClientConnection>();
+        var holder = connection.Owner;
+        if ((isStream || holder.User is null) && callers.FindUser(host.Running, context, acceptsCertificate) is { } user)
         {
-            return true;
+            if ((holder = connection.Identify(user)) is null)
+            {
+                context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+                return null;
+            }
+
+            context.Features.Set(holder);
         }
 
-        End();
-        return false;
-    }
+        if (!(isStream ? accounts.MayStartStream(holder) : accounts.MayStartShortCall(holder)))
+        {
+            return null;
+        }
 
-    public void End() => Interlocked.Decrement(ref _open);
+        var place = new Place(holder, isStream);
+        place.Charge(1);
+        return place;
+    }
 
     /// <summary>
     /// Serves an admitted call. This method is not async, which avoids an allocation for the many reads that complete synchronously.
     /// </summary>
-    private Task ServeAsync(HttpContext context, RequestDelegate next, CallMetrics call)
+    private static Task ServeAsync(HttpContext context, RequestDelegate next, CallMetrics call, Place place)
     {
         Task serving;
         try
@@ -62,22 +76,22 @@ internal sealed class CallLimiter(ServerOptions options, WriteGate writes)
         catch
         {
             call.End(context);
-            End();
+            place.Dispose();
             throw;
         }
 
         if (!serving.IsCompletedSuccessfully || ResponseBudget.HasLargeUnsentResponse(context))
         {
-            return AwaitEndAsync(serving, context, call);
+            return AwaitEndAsync(serving, context, call, place);
         }
 
         MalformedRequests.CorrectStatus(context);
         call.End(context);
-        End();
+        place.Dispose();
         return serving;
     }
 
-    private async Task AwaitEndAsync(Task serving, HttpContext context, CallMetrics call)
+    private static async Task AwaitEndAsync(Task serving, HttpContext context, CallMetrics call, Place place)
     {
         try
         {
@@ -104,7 +118,22 @@ internal sealed class CallLimiter(ServerOptions options, WriteGate writes)
         }
         finally
         {
-            End();
+            place.Dispose();
+        }
+    }
+
+    /// <summary>What an open call holds.</summary>
+    public readonly struct Place(Holder holder, bool isStream) : IDisposable
+    {
+        public void Dispose() => Charge(-1);
+
+        internal void Charge(int sign)
+        {
+            holder.Add(isStream ? Resource.Streams : Resource.ShortCalls, sign);
+            if (isStream)
+            {
+                holder.Add(Resource.Bytes, sign * MemoryLimits.CallBytes);
+            }
         }
     }
 }

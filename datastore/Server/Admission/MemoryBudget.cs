@@ -21,8 +21,11 @@ internal sealed class MemoryBudget(long bytesMax)
     /// <summary>The total memory reserved by all calls, in bytes.</summary>
     public long ReservedBytes => Interlocked.Read(ref _reservedBytes);
 
+    /// <summary>The messages that hold memory of this budget until their clients read them.</summary>
+    public PendingSends Sends { get; } = new();
+
     /// <summary>Creates an empty reservation for a call.</summary>
-    public Reservation CreateReservation(IPAddress? client) => new(this, client ?? IPAddress.None);
+    public Reservation CreateReservation(IPAddress? client, Holder? holder = null) => new(this, client ?? IPAddress.None, holder);
 
     /// <param name="client">The client that made the call.</param>
     /// <param name="callBytes">The memory that the call has already reserved, in bytes.</param>

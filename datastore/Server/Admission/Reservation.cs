@@ -5,8 +5,12 @@ using System.Net;
 namespace Raft.Server.Admission;
 
 /// <summary>The memory that one call has reserved from a <see cref="MemoryBudget"/>. Not thread-safe.</summary>
-internal sealed class Reservation(MemoryBudget budget, IPAddress client) : IDisposable
+/// <param name="holder">The caller, if the memory is that of a response.</param>
+internal sealed class Reservation(MemoryBudget budget, IPAddress client, Holder? holder) : IDisposable
 {
+    /// <summary>How often a waiting call looks for streams that have stopped reading.</summary>
+    private static readonly TimeSpan StallCheckInterval = TimeSpan.FromMilliseconds(500);
+
     /// <summary>The reserved memory in bytes.</summary>
     public long Bytes { get; private set; }
 
@@ -24,6 +28,7 @@ internal sealed class Reservation(MemoryBudget budget, IPAddress client) : IDisp
         }
 
         Bytes += bytes;
+        holder?.Add(Resource.ResponseBytes, bytes);
         return true;
     }
 
@@ -47,7 +52,8 @@ internal sealed class Reservation(MemoryBudget budget, IPAddress client) : IDisp
                 return true;
             }
 
-            await released.WaitAsync(ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            budget.Sends.EndStalled(time);
+            await released.WaitAsync(StallCheckInterval, time, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
             if (expired.IsCancellationRequested)
             {
@@ -62,6 +68,7 @@ internal sealed class Reservation(MemoryBudget budget, IPAddress client) : IDisp
         if (bytes > 0)
         {
             Bytes -= bytes;
+            holder?.Add(Resource.ResponseBytes, -bytes);
             budget.Release(client, bytes);
         }
     }

@@ -87,13 +87,17 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     /// <summary>Reserves memory for a single stream message. The caller disposes the reservation when the message has been sent.</summary>
     /// <param name="timeout">How long to wait for memory. The default is <see cref="Timeout"/>.</param>
     /// <exception cref="RpcException">RESOURCE_EXHAUSTED: there is not enough memory.</exception>
-    public async ValueTask<IDisposable> ReserveMessageAsync(HttpContext context, long bytes, TimeSpan? timeout = null)
+    public async ValueTask<Reservation> ReserveMessageAsync(HttpContext context, long bytes, TimeSpan? timeout = null)
     {
-        var reservation = _budget.CreateReservation(context.Connection.RemoteIpAddress);
+        var reservation = _budget.CreateReservation(context.Connection.RemoteIpAddress, ClientConnection.FindHolder(context));
         return await reservation.ReserveAsync(bytes * GetCopies(context), timeout ?? Timeout, time, context.RequestAborted)
             ? reservation
             : throw new RpcException(AdmissionErrors.NoMemoryForResponse);
     }
+
+    /// <summary>Waits until a stream message has been sent. The stream ends if it stalls while other calls wait for memory.</summary>
+    public Task AwaitSendAsync(Task sending, HttpContext context, long bytes) =>
+        sending.IsCompleted || IsSmall(context, bytes) ? sending : _budget.Sends.WaitAsync(sending, context, bytes, time);
 
     private static bool IsSmall(HttpContext context, long bytes) => bytes < SmallBytes || bytes * GetCopies(context) < LargeBytes;
 
@@ -121,8 +125,9 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
 
     private ResponseReservation Create(HttpContext context, int copies)
     {
-        var client = context.Connection.RemoteIpAddress;
-        var reservation = new ResponseReservation(_budget.CreateReservation(client), _writeBudget.CreateReservation(client), copies);
+        var (client, holder) = (context.Connection.RemoteIpAddress, ClientConnection.FindHolder(context));
+        var reservation = new ResponseReservation(
+            _budget.CreateReservation(client, holder), _writeBudget.CreateReservation(client, holder), copies);
         context.Features.Set(reservation);
         context.Response.RegisterForDispose(reservation.Memory);
         context.Response.RegisterForDispose(reservation.WriteMemory);

@@ -14,6 +14,9 @@ internal sealed class WatchScheduler(ResponseBudget responses, TimeProvider time
     /// <summary>The maximum number of streams that <see cref="YieldAsync"/> adds to the thread pool's queue at the same time.</summary>
     private const int QueuedStreamsMax = 64;
 
+    /// <summary>A waiting stream holds nothing, and may have to outlast several rounds of streams that have stopped reading.</summary>
+    public static readonly TimeSpan ReservationTimeout = TimeSpan.FromMinutes(1);
+
     private readonly SemaphoreSlim _hub = new(1);
     private readonly SemaphoreSlim _queued = new(QueuedStreamsMax);
     private readonly SemaphoreSlim _reserving = new(1);
@@ -76,14 +79,14 @@ internal sealed class WatchScheduler(ResponseBudget responses, TimeProvider time
     /// </summary>
     /// <exception cref="Grpc.Core.RpcException">RESOURCE_EXHAUSTED: there is not enough memory.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
-    public async ValueTask<IDisposable> ReserveAsync(HttpContext context, long bytes)
+    public async ValueTask<Reservation> ReserveAsync(HttpContext context, long bytes)
     {
         var started = time.GetTimestamp();
         await _reserving.WaitAsync(context.RequestAborted);
         try
         {
             await Task.Yield();
-            var remaining = ResponseBudget.Timeout - time.GetElapsedTime(started);
+            var remaining = ReservationTimeout - time.GetElapsedTime(started);
             return await responses.ReserveMessageAsync(context, bytes, remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero);
         }
         finally

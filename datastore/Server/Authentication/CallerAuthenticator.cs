@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Raft.KeyValue.Auth;
 using Raft.Node;
+using Raft.Protocol;
 using Raft.Protocol.Connections;
 using Raft.Protocol.V1;
 using Raft.Server.Accounting;
@@ -68,8 +69,32 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
         }
     }
 
+    /// <summary>Returns the user to whom a call is charged, or null. It never waits, and grants no access.</summary>
+    public string? FindUser(RunningMember? member, HttpContext context, bool acceptsCertificate)
+    {
+        if (member is not { Node.Store.Auth.IsEnabled: true })
+        {
+            return null;
+        }
+
+        if (FindToken(context) is not { } token)
+        {
+            return acceptsCertificate ? FindCertified(member, context)?.User : null;
+        }
+
+        // The library validates a signed token synchronously, because its key is local.
+        return tokens.Signed is not { } signed ? Find(member, token)?.User
+            : signed.ReadAsync(token) is { IsCompletedSuccessfully: true } read ? read.Result?.User
+            : null;
+    }
+
     /// <summary>Returns the token with which the caller logs in, or null.</summary>
     public static string? FindCredentials(HttpContext context) => context.FindMetadata(TokenKey) ?? context.FindMetadata(GatewayTokenKey);
+
+    private static string? FindToken(HttpContext context) =>
+        FindCredentials(context) is var credentials && credentials?.StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase) == true
+            ? credentials[BearerScheme.Length..].TrimStart(' ')
+            : credentials;
 
     /// <summary>Checks the gate again, because authentication may have been disabled since a stream or a slow request passed it.</summary>
     private bool IsEnabled(RunningMember member, HttpContext context)
@@ -82,6 +107,11 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
     {
         var identity = await IdentifyAsync(member, context);
         CallRecord.Of(context).User = identity?.User;
+        if (member.Node.ClusterVersion < ClusterVersion.PasswordStamps)
+        {
+            identity?.ClearPasswordStamp();
+        }
+
         if (gate.Admits(auth: null, context))
         {
             return identity;
@@ -90,26 +120,17 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
         // Permissions are checked later, when authentication may be off.
         return identity is null
             ? throw RpcErrors.Create(AuthError.UserEmpty)
-            : new() { User = identity.User, AuthRevision = identity.AuthRevision, NeedsAuthentication = true };
+            : new(identity) { NeedsAuthentication = true };
     }
 
-    private async ValueTask<AuthIdentity?> IdentifyAsync(RunningMember member, HttpContext context)
-    {
-        if (FindCredentials(context) is { } credentials)
-        {
-            var token = credentials.StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase)
-                ? credentials[BearerScheme.Length..].TrimStart(' ')
-                : credentials;
-            return await (tokens.Signed?.ReadAsync(token) ?? FindAsync(member, token)) ?? throw RpcErrors.Create(AuthError.InvalidToken);
-        }
+    private async ValueTask<AuthIdentity?> IdentifyAsync(RunningMember member, HttpContext context) => FindToken(context) is { } token
+        ? await (tokens.Signed?.ReadAsync(token) ?? FindAsync(member, token)) ?? throw RpcErrors.Create(AuthError.InvalidToken)
+        : FindCertified(member, context);
 
-        // Read the auth revision before resolving the user name. If users or roles change in between, the request is rejected because its
-        // revision is stale.
-        var revision = member.Node.Store.Auth.Revision;
-        return options.ClientTls.RequireClientCertificate && FindCommonName(context) is { Length: > 0 } name
-            ? new AuthIdentity { User = name, AuthRevision = revision }
+    private AuthIdentity? FindCertified(RunningMember member, HttpContext context) =>
+        options.ClientTls.RequireClientCertificate && FindCommonName(context) is { Length: > 0 } name
+            ? new AuthIdentity { User = name, AuthRevision = member.Node.Store.Auth.Revision, PasswordStamp = 0 }
             : null;
-    }
 
     private async Task<AuthIdentity?> FindAsync(RunningMember member, string token)
     {
@@ -133,11 +154,11 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
 
     private AuthIdentity? Find(RunningMember member, string token)
     {
-        var store = member.Node.Store;
-        var revision = store.Auth.Revision;
-        return store.Tokens.FindUser(token, options.AuthTokenTtl) is { } user
-            ? new AuthIdentity { User = user, AuthRevision = revision }
-            : null;
+        // Read the users before the token. If the password changes in between, the request is rejected because its stamp is stale.
+        var auth = member.Node.Store.Auth;
+        return member.Node.Store.Tokens.FindUser(token, options.AuthTokenTtl) is not { } user ? null
+            : auth.FindPasswordStamp(user) is { } stamp ? new() { User = user, AuthRevision = auth.Revision, PasswordStamp = stamp }
+            : new() { User = user, AuthRevision = auth.Revision };
     }
 
     /// <summary>

@@ -13,13 +13,14 @@ namespace Raft.Server.Authentication;
 
 /// <summary>
 /// Issues and validates JSON Web Tokens (etcd: <c>--auth-token=jwt</c>) with the claims <c>username</c>, <c>revision</c> (the auth
-/// revision) and <c>exp</c>. Members do not store these tokens, so a token cannot be revoked. However, the store rejects tokens that are
-/// older than the last change to users or roles.
+/// revision) and <c>exp</c>. Members do not store these tokens, so a token cannot be revoked. However, the store rejects a token whose
+/// <c>stamp</c> is not that of the user's password. Without that claim, it rejects tokens from before the last change to users or roles.
 /// </summary>
 internal sealed class SignedTokens
 {
     private const string UserClaim = "username";
     private const string RevisionClaim = "revision";
+    private const string StampClaim = "stamp";
 
     private readonly JsonWebTokenHandler _handler = new() { SetDefaultTimesOnTokenCreation = false };
     private readonly TokenSettings _settings;
@@ -67,23 +68,36 @@ internal sealed class SignedTokens
     /// <summary>Creates a token for a user.</summary>
     /// <param name="user">The user, whose password has been verified.</param>
     /// <param name="revision">The auth revision at which the password was verified.</param>
-    public string Issue(string user, ulong revision) => _handler.CreateToken(new SecurityTokenDescriptor
+    /// <param name="passwordStamp">Identifies the password, if the cluster version permits it.</param>
+    public string Issue(string user, ulong revision, ulong? passwordStamp = null)
     {
-        Claims = new Dictionary<string, object> { [UserClaim] = user, [RevisionClaim] = (long)revision },
-        Expires = (_time.GetUtcNow() + _settings.Ttl).UtcDateTime,
-        SigningCredentials = _credentials,
-    });
+        var claims = new Dictionary<string, object> { [UserClaim] = user, [RevisionClaim] = (long)revision };
+        if (passwordStamp is { } stamp)
+        {
+            claims[StampClaim] = stamp.ToString(CultureInfo.InvariantCulture);
+        }
+
+        var expires = (_time.GetUtcNow() + _settings.Ttl).UtcDateTime;
+        return _handler.CreateToken(new SecurityTokenDescriptor { Claims = claims, Expires = expires, SigningCredentials = _credentials });
+    }
 
     /// <summary>Returns the user that a token belongs to, or null if the token is invalid or has expired.</summary>
     public async Task<AuthIdentity?> ReadAsync(string token)
     {
         var result = await _handler.ValidateTokenAsync(token, _validation);
-        return result.IsValid
-            && result.Claims.TryGetValue(UserClaim, out var user) && user is string name
-            && result.Claims.TryGetValue(RevisionClaim, out var revision)
-            && ulong.TryParse(
-                Convert.ToString(revision, CultureInfo.InvariantCulture), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? new AuthIdentity { User = name, AuthRevision = number }
+        if (!result.IsValid || !result.Claims.TryGetValue(UserClaim, out var user) || user is not string name
+            || FindNumber(RevisionClaim) is not { } revision)
+        {
+            return null;
+        }
+
+        return FindNumber(StampClaim) is > 0 and { } stamp
+            ? new() { User = name, AuthRevision = revision, PasswordStamp = stamp }
+            : new() { User = name, AuthRevision = revision };
+
+        ulong? FindNumber(string claim) => result.Claims.TryGetValue(claim, out var value) && ulong.TryParse(
+            Convert.ToString(value, CultureInfo.InvariantCulture), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
             : null;
     }
 

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Raft.Metrics;
+using Raft.Server.Admission;
 using Raft.Server.Options;
 using Raft.Transport.Listening;
 
@@ -13,21 +14,22 @@ namespace Raft.Server.Connections;
 /// <summary>Limits the open connections of clients, peers and probes separately, so that none of them can lock out the others.</summary>
 /// <remarks>
 /// Kestrel's own limit applies to each endpoint, and only after a connection has waited for a thread. This class closes an excess
-/// connection before the next one is accepted.
+/// connection before the next one is accepted. The <see cref="CallerAccounts"/> divide the share of the clients among them.
 /// </remarks>
 internal sealed class ConnectionLimiter : IConnectionListenerFactory
 {
     private const long LogIntervalMs = 60_000;
 
     private readonly SocketTransportFactory _sockets;
+    private readonly CallerAccounts _accounts;
     private readonly Share _clients;
     private readonly Share _peers;
     private readonly Share _metrics;
-    private readonly List<(EndPoint EndPoint, Share Share)> _endpoints = [];
+    private readonly List<(EndPoint EndPoint, Share Share, bool IsTls)> _endpoints = [];
 
-    public ConnectionLimiter(SocketTransportFactory sockets, ILogger<ConnectionLimiter> logger)
+    public ConnectionLimiter(SocketTransportFactory sockets, CallerAccounts accounts, ILogger<ConnectionLimiter> logger)
     {
-        _sockets = sockets;
+        (_sockets, _accounts) = (sockets, accounts);
         var limits = DescriptorLimits.Detected;
         var rejected = All.Counters("raft_server_connections_rejected_total", "Connections closed because of the limit.", "listener");
         var maxima = All.Gauges("raft_server_connections_max", "Maximum number of open connections.", "listener");
@@ -45,10 +47,10 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
     public MetricSet All { get; } = new();
 
     /// <summary>Counts the connections of an endpoint. Call this before adding any middleware.</summary>
-    public IConnectionLimit Limit(ListenOptions listen, Listeners listener)
+    public IConnectionLimit Limit(ListenOptions listen, Listeners listener, bool isTls)
     {
         var share = listener switch { Listeners.Peer => _peers, Listeners.Metrics => _metrics, _ => _clients };
-        _endpoints.Add((listen.EndPoint, share));
+        _endpoints.Add((listen.EndPoint, share, isTls));
         listen.Use(next => async connection =>
         {
             try
@@ -57,6 +59,7 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
             }
             finally
             {
+                connection.Features.Get<ClientConnection>()?.Dispose();
                 share.Release();
             }
         });
@@ -66,9 +69,25 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         // For localhost, Kestrel binds an IPv4 and an IPv6 copy of the configured endpoint.
-        var share = _endpoints.Find(known => ReferenceEquals(known.EndPoint, endpoint)).Share
-            ?? _endpoints.Find(known => known.EndPoint.Equals(new IPEndPoint(IPAddress.Loopback, ((IPEndPoint)endpoint).Port))).Share;
-        return new LimitedListener(await _sockets.BindAsync(endpoint, cancellationToken), share);
+        var (_, share, isTls) = _endpoints.Find(known => ReferenceEquals(known.EndPoint, endpoint)) is { Share: not null } same
+            ? same
+            : _endpoints.Find(known => known.EndPoint.Equals(new IPEndPoint(IPAddress.Loopback, ((IPEndPoint)endpoint).Port)));
+        return new LimitedListener(
+            await _sockets.BindAsync(endpoint, cancellationToken),
+            connection => share.TryAcquire() && (share != _clients || TryEnter(connection, isTls)));
+    }
+
+    private bool TryEnter(ConnectionContext connection, bool isTls)
+    {
+        var bytes = isTls ? MemoryLimits.TlsConnectionBytes : MemoryLimits.ConnectionBytes;
+        if (ClientConnection.TryOpen(_accounts, connection.RemoteEndPoint, bytes) is not { } entry)
+        {
+            _clients.Reject();
+            return false;
+        }
+
+        connection.Features.Set(entry);
+        return true;
     }
 
     private sealed class Share(string name, long max, Counter rejected, ILogger logger) : IConnectionLimit
@@ -83,8 +102,7 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
                 return true;
             }
 
-            Release();
-            rejected.Add(1);
+            Reject();
             if (Environment.TickCount64 >= Volatile.Read(ref _nextLog))
             {
                 Volatile.Write(ref _nextLog, Environment.TickCount64 + LogIntervalMs);
@@ -94,10 +112,17 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
             return false;
         }
 
+        /// <summary>Releases a connection that will not be served.</summary>
+        public void Reject()
+        {
+            Release();
+            rejected.Add(1);
+        }
+
         public void Release() => Interlocked.Decrement(ref _open);
     }
 
-    private sealed class LimitedListener(IConnectionListener listener, Share share) : IConnectionListener
+    private sealed class LimitedListener(IConnectionListener listener, Func<ConnectionContext, bool> admit) : IConnectionListener
     {
         public EndPoint EndPoint => listener.EndPoint;
 
@@ -105,7 +130,7 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
         {
             while (await listener.AcceptAsync(cancellationToken) is { } connection)
             {
-                if (share.TryAcquire())
+                if (admit(connection))
                 {
                     return connection;
                 }

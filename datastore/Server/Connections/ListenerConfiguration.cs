@@ -54,7 +54,7 @@ internal static class ListenerConfiguration
         void Configure(ListenOptions listen)
         {
             listen.Protocols = protocols;
-            var limit = kestrel.ApplicationServices.GetRequiredService<ConnectionLimiter>().Limit(listen, listener);
+            var limit = kestrel.ApplicationServices.GetRequiredService<ConnectionLimiter>().Limit(listen, listener, url.Scheme == "https");
             listen.UseGracefulClose();
             listen.Mark(listener);
             if (listener is Listeners.Client or Listeners.ClientHttp)

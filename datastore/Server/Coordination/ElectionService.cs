@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.Etcd.Elections;
+using Raft.Server.Admission;
 
 namespace Raft.Server.Coordination;
 
@@ -11,7 +12,7 @@ namespace Raft.Server.Coordination;
 /// Implements v3electionpb.Election. Candidates wait in a <see cref="WaiterQueue"/>. The first candidate is the leader, and its key holds
 /// the proclaimed value.
 /// </summary>
-internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.Elections.Election.ElectionBase
+internal sealed class ElectionService(CoordinationCalls calls, ResponseBudget responses) : Protocol.Etcd.Elections.Election.ElectionBase
 {
     private const string LeaderMissing = "\"leader\" field must be provided";
     private const string NoLeader = "election: no leader";
@@ -69,7 +70,8 @@ internal sealed class ElectionService(CoordinationCalls calls) : Protocol.Etcd.E
             Task SendAsync(ResponseHeader header, Protocol.Etcd.KeyValue leader)
             {
                 checkAccess();
-                return responseStream.WriteAsync(new LeaderResponse { Header = header, Kv = leader }, call.Ended);
+                var sending = responseStream.WriteAsync(new LeaderResponse { Header = header, Kv = leader }, call.Ended);
+                return responses.AwaitSendAsync(sending, context.GetHttpContext(), leader.Value.Length);
             }
 
             while (true)

@@ -18,7 +18,7 @@ internal sealed class KeyWatch : IAsyncDisposable
     private readonly WakeUpQueue.Signal _work;
 
     /// <summary>The memory reserved for the decoded events, if they are large.</summary>
-    private IDisposable? _reservation;
+    private Reservation? _reservation;
 
     public KeyWatch(WatchHub hub, WatchScheduler scheduler, HttpContext context)
     {

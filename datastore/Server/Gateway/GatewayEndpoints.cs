@@ -68,7 +68,9 @@ internal static class GatewayEndpoints
         var services = context.RequestServices;
         var auth = services.GetRequiredService<MemberHost>().Running?.Node.Store.Auth;
         var isAdmitted = services.GetRequiredService<AuthGate>().Admits(auth, context: null);
-        if (!isAdmitted || !calls.TryStart())
+        var isStream = CallLimiter.IsStream(method.Name, method.IsServerStreaming);
+        using var place = isAdmitted ? calls.TryStart(context, isStream, acceptsCertificate: false) : null;
+        if (place is null)
         {
             var rejection = isAdmitted ? AdmissionErrors.TooManyCalls : AuthGate.Closed;
             services.GetRequiredService<GrpcMetrics>().Rejected(target.Endpoint, rejection.StatusCode);
@@ -76,14 +78,7 @@ internal static class GatewayEndpoints
             return;
         }
 
-        try
-        {
-            await (isWebSocket ? GatewayWebSocket.ServeAsync(context, serve) : serve());
-        }
-        finally
-        {
-            calls.End();
-        }
+        await (isWebSocket ? GatewayWebSocket.ServeAsync(context, serve) : serve());
     }
 
     private static async Task ServeAsync(
@@ -184,6 +179,10 @@ internal static class GatewayEndpoints
     private static async Task RespondWithStreamAsync(HttpContext context, MethodDescriptor method, LocalCall call, Task sending)
     {
         var watches = context.RequestServices.GetRequiredService<WatchScheduler>();
+        var responses = context.RequestServices.GetRequiredService<ResponseBudget>();
+
+        // An endless stream ends when the member stops, but its client may not be reading.
+        var stopping = method.Name is "Watch" or "Observe" ? context.RequestServices.GetRequiredService<MemberHost>().Stopping : default;
         try
         {
             while (true)
@@ -196,7 +195,15 @@ internal static class GatewayEndpoints
                     return;
                 }
 
-                await WriteAsync(context, method, await FormatAsync(context, response, isStreamed: true));
+                var json = await FormatAsync(context, response, isStreamed: true);
+                var writing = responses.AwaitSendAsync(WriteAsync(context, method, json), context, json.Length);
+                await writing.WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!writing.IsCompleted && await Task.WhenAny(writing, Task.Delay(CloseDelay)) != writing)
+                {
+                    context.Abort();
+                }
+
+                await writing;
             }
         }
         catch when (call.RequestAborted.IsCancellationRequested && !context.RequestAborted.IsCancellationRequested)

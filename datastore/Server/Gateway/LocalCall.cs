@@ -51,6 +51,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         });
         features.Set<IHttpResponseFeature>(new ResponseFeature(outer));
         features.Set(outer.Features.Get<IHttpConnectionFeature>());
+        features.Set(ClientConnection.FindHolder(outer));
         features.Set(outer.Features.Get<Reservation>());
         features.Set(outer.Features.Get<ResponseReservation>());
         features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(_response.Writer.AsStream()));

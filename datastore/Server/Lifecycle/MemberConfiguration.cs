@@ -76,7 +76,7 @@ internal static class MemberConfiguration
         CatchUpEntries = Math.Min(CatchUpEntriesMax, options.SnapshotCount),
         Watching = new WatchLimits
         {
-            WatchersMax = options.MaxWatchers > 0 ? options.MaxWatchers : options.Memory.Watchers,
+            WatchersMax = options.WatchersMax,
             WatchedBytesMax = options.Memory.WatchedKeyBytes,
             ChannelWatchersMax = options.MaxWatchersPerStream,
             QueuedBytesMax = options.Memory.UnsentEventBytes,

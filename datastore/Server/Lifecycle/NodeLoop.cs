@@ -10,8 +10,8 @@ namespace Raft.Server.Lifecycle;
 /// thread pool delay a heartbeat.
 /// </summary>
 /// <remarks>
-/// While the node is lightly loaded, the thread that posts an input also runs the iteration that processes it, and may write the new log
-/// entries. With a single client, waking another thread would account for most of the request latency. Under load, the event loop thread
+/// While the node is lightly loaded, the thread that posts an input also runs the iteration that processes it, and on a follower writes the
+/// log. With a single client, waking another thread would account for most of the request latency. Under load, the event loop thread
 /// runs all iterations, so that inputs that arrive while that thread is waking up are processed as one batch. A running
 /// history compaction counts as load, because a posting thread would otherwise run many compaction steps before it writes its log entries.
 /// </remarks>

@@ -101,6 +101,13 @@ internal sealed class RunningMember : IAsyncDisposable
         // recovery.
         var spaceWait = new SpaceWait(loggers.CreateLogger<RunningMember>().WaitingForSpace);
         var (log, recovered) = directory.OpenLog(MemberConfiguration.CreateLogOptions(options) with { SpaceWait = spaceWait });
+
+        // The spare log counts as free space, but the node trims it only once the store is open.
+        if (Volume.Of(directory.Path) is var volume && volume.FreeBytes < volume.ReserveBytes)
+        {
+            log.DropSpare();
+        }
+
         var store = directory.OpenStore(MemberConfiguration.CreateStoreOptions(options) with { SpaceWait = spaceWait });
         if (identity.FormedCluster)
         {

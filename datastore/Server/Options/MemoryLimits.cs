@@ -15,17 +15,20 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// <summary>The least memory with which a member safely stores many values of the maximum size.</summary>
     public const long MinimumBytes = 256L << 20;
 
+    /// <summary>Estimated memory per idle stream, in bytes (measured: 12 KiB).</summary>
+    public const int CallBytes = 16 * 1024;
+
+    /// <summary>Estimated memory per watcher of a single short key, in bytes (measured: 380 bytes).</summary>
+    public const int WatcherBytes = 512;
+
+    /// <summary>Estimated memory per idle connection that has served a call, in bytes.</summary>
+    public const int ConnectionBytes = 32 * 1024, TlsConnectionBytes = 72 * 1024;
+
     /// <summary>Below this size, the limits stop shrinking, because they would reject single requests.</summary>
     private const long FloorBytes = 128L << 20;
 
     /// <summary>The memory for code, stacks and buffers of fixed size.</summary>
     private const long ProgramBytes = 64L << 20;
-
-    /// <summary>Estimated memory per idle stream, in bytes (measured: 12 KiB).</summary>
-    private const int CallBytes = 16 * 1024;
-
-    /// <summary>Estimated memory per watcher of a single short key, in bytes (measured: 380 bytes).</summary>
-    private const int WatcherBytes = 512;
 
     public long BlockCacheBytes => Cacheable / 15;
 
@@ -93,6 +96,9 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
 
     /// <summary>The basis of the caches. They fill up and stay full, so they must not grow with a machine that others share.</summary>
     private long Cacheable => IsDedicated ? Available : Math.Min(Available, (1L << 30) - ProgramBytes);
+
+    /// <summary>Returns the memory for all connections and calls. It grows if more than <see cref="OpenCalls"/> are permitted.</summary>
+    public long GetCallerBytes(int callsMax) => (long)Math.Max(callsMax, OpenCalls) * CallBytes * 8 / 5;
 
     private static int Count(long bytes, int bytesEach) => (int)Math.Clamp(bytes / bytesEach, 1000, int.MaxValue);
 }

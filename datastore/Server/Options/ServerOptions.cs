@@ -164,4 +164,7 @@ internal sealed record ServerOptions
 
     /// <summary><see cref="MaxOpenCalls"/>, or else what fits into memory.</summary>
     public int OpenCallsMax => MaxOpenCalls > 0 ? MaxOpenCalls : Memory.OpenCalls;
+
+    /// <summary><see cref="MaxWatchers"/>, or else what fits into memory.</summary>
+    public int WatchersMax => MaxWatchers > 0 ? MaxWatchers : Memory.Watchers;
 }

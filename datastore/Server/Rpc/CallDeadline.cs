@@ -54,6 +54,9 @@ internal sealed class CallDeadline : ICaller
         return deadline;
     }
 
+    /// <inheritdoc cref="Of(HttpContext)"/>
+    public static CallDeadline Of(ServerCallContext context) => Of(context.GetHttpContext());
+
     /// <summary>Parses a value such as <c>300m</c> for 300 milliseconds. Returns null if it is invalid or out of range.</summary>
     public static TimeSpan? Parse(string text)
     {

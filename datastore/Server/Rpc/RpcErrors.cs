@@ -49,6 +49,7 @@ internal static class RpcErrors
     /// <summary>Returns the status for a rejected request, or null for other exceptions.</summary>
     public static RpcException? FromRejection(Exception error) => error switch
     {
+        RequestRejectedException rejection when rejection.Error == NodeError.Abandoned => new(CallDeadline.Exceeded),
         RequestRejectedException rejection => Create(rejection.Error),
         CommandRejectedException rejection => Create(rejection.Error),
         WatchOverloadException => new(new Status(StatusCode.Unavailable, error.Message)),

@@ -7,6 +7,7 @@ using Grpc.Core;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Requests;
 using Raft.Node;
+using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Admission;
@@ -49,28 +50,37 @@ internal sealed class AuthService(
         return new AuthStatusResponse { Header = member.CompleteHeader(null), Enabled = auth.IsEnabled, AuthRevision = auth.Revision };
     }
 
-    /// <summary>
-    /// Returns a token if the password is correct. If users or roles change while the password is being verified, the verification is
-    /// repeated.
-    /// </summary>
+    /// <summary>Returns a token if the password is correct. If the password changes meanwhile, the verification is repeated.</summary>
     public override async Task<AuthenticateResponse> Authenticate(AuthenticateRequest request, ServerCallContext context)
     {
         var member = host.Require();
+        ulong? verified = null;
         while (true)
         {
             context.CancellationToken.ThrowIfCancellationRequested();
-            await member.Node.ReadBarrierAsync();
+            await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
             var auth = GetAuth(member);
-            await CheckPasswordAsync(auth, request, context);
+            if (verified is null || verified != auth.FindPasswordStamp(request.Name))
+            {
+                await CheckPasswordAsync(auth, request, context);
+                verified = auth.FindPasswordStamp(request.Name);
+            }
+
+            var stamp = member.Node.ClusterVersion >= ClusterVersion.PasswordStamps ? verified : null;
             if (tokens.Signed is { } signed)
             {
                 return signed.CanIssue
-                    ? new AuthenticateResponse { Header = member.CompleteHeader(null), Token = signed.Issue(request.Name, auth.Revision) }
+                    ? new() { Header = member.CompleteHeader(null), Token = signed.Issue(request.Name, auth.Revision, stamp) }
                     : throw new RpcException(CannotIssue);
             }
 
             var token = RandomNumberGenerator.GetString(Letters, TokenLetters);
             var grant = new TokenGrant { User = request.Name, TokenHash = TokenTable.HashOf(token), AuthRevision = auth.Revision };
+            if (stamp is not null)
+            {
+                grant.PasswordStamp = stamp.Value;
+            }
+
             try
             {
                 var response = await ProposeAsync<AuthenticateResponse>(member, new Command { GrantToken = grant }, context);
@@ -80,7 +90,7 @@ internal sealed class AuthService(
             }
             catch (CommandRejectedException rejection) when (rejection.Error == AuthError.OldRevision)
             {
-                // Users or roles have changed: verify the password again.
+                // The password may have changed.
             }
         }
     }
@@ -228,7 +238,7 @@ internal sealed class AuthService(
     private async Task<(RunningMember Member, AuthState Auth, AuthIdentity? Identity)> ReadAsync(ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync();
+        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
         var identity = await callers.AuthenticateAsync(member, context);
         using var view = member.Node.Store.OpenView();
         return (member, view.Auth, identity);

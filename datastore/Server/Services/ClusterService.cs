@@ -27,7 +27,7 @@ internal sealed class ClusterService(MemberHost host, CallerAuthenticator caller
         var member = host.Require();
         if (request.Linearizable)
         {
-            await member.Node.ReadBarrierAsync();
+            await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
         }
 
         await callers.RequireUserAsync(member, context);
@@ -62,7 +62,7 @@ internal sealed class ClusterService(MemberHost host, CallerAuthenticator caller
     public override async Task<MemberUpdateResponse> MemberUpdate(MemberUpdateRequest request, ServerCallContext context)
     {
         var member = await RequireRootAsync(context);
-        await member.Node.ReadBarrierAsync();
+        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
         var members = member.Node.Members;
         if (members.All(known => known.ID != request.ID))
         {

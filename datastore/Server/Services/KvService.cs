@@ -98,7 +98,7 @@ internal sealed class KvService(
             SessionMetadata.Check(context);
             var member = Open(context, request.Serializable);
             RpcErrors.ThrowIfError(RequestValidator.Validate(request));
-            await AwaitReadBarrierAsync(member, request.Serializable);
+            await AwaitReadBarrierAsync(member, request.Serializable, context);
             call.Enter(CallPhase.Reading);
             var identity = await callers.AuthenticateAsync(member, context);
             var response = (request.RangeEnd.IsEmpty ? TryReadKey(member, request, identity, context) : null) ?? await reads.RunAsync(
@@ -119,7 +119,7 @@ internal sealed class KvService(
         SessionMetadata.Check(http);
         var member = Open(http, request.Serializable);
         RpcErrors.ThrowIfError(RequestValidator.Validate(request));
-        await AwaitReadBarrierAsync(member, request.Serializable);
+        await AwaitReadBarrierAsync(member, request.Serializable, http);
         var identity = await callers.AuthenticateAsync(member, http);
         var pages = new RangePages(request, PageBytes);
         while (!pages.IsComplete)
@@ -128,8 +128,9 @@ internal sealed class KvService(
             using var reservation = pages.IsOnePage ? null : await responses.ReserveMessageAsync(http, PageBytes);
             var page = await reads.RunAsync(
                 http, (member, pages, identity), static (read, report) => NextPage(read.member, read.pages, read.identity, report));
-            call.Bytes += page.CalculateSize();
-            await responseStream.WriteAsync(new() { RangeResponse = page }, context.CancellationToken);
+            var bytes = page.CalculateSize();
+            call.Bytes += bytes;
+            await responses.AwaitSendAsync(responseStream.WriteAsync(new() { RangeResponse = page }, context.CancellationToken), http, bytes);
         }
     }
 
@@ -140,7 +141,7 @@ internal sealed class KvService(
             var call = CallRecord.Begin(context, request, CallPhase.Consensus);
             SessionMetadata.Check(context);
             var member = Open(context);
-            await AwaitReadBarrierAsync(member, RequestShape.IsSerializable(request));
+            await AwaitReadBarrierAsync(member, RequestShape.IsSerializable(request), context);
             call.Enter(CallPhase.Reading);
             var identity = await callers.AuthenticateAsync(member, context);
             var response = await reads.RunAsync(
@@ -245,8 +246,8 @@ internal sealed class KvService(
         return member;
     }
 
-    private static Task AwaitReadBarrierAsync(RunningMember member, bool isSerializable) =>
-        isSerializable ? Task.CompletedTask : member.Node.ReadBarrierAsync();
+    private static Task AwaitReadBarrierAsync(RunningMember member, bool isSerializable, HttpContext context) =>
+        isSerializable ? Task.CompletedTask : member.Node.ReadBarrierAsync(CallDeadline.Of(context));
 
     /// <summary>Counts the operation and fills in the response header. Throws if the store returned an error.</summary>
     private static TResponse Complete<TResponse>(RunningMember member, StoreResult<TResponse> result)

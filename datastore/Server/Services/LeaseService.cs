@@ -107,7 +107,7 @@ internal sealed class LeaseService(
         if (request.Keys && response.TTL >= 0)
         {
             // Read the keys on this member. Sending them from the leader would delay replication if the lease has millions of keys.
-            await member.Node.ReadBarrierAsync();
+            await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
             var identity = await callers.AuthenticateAsync(member, context);
             response.Keys.AddRange(await reads.RunAsync(
                 context.GetHttpContext(), (member, identity, request.ID),
@@ -121,7 +121,7 @@ internal sealed class LeaseService(
     public override async Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync();
+        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
         var identity = await callers.AuthenticateAsync(member, context);
         return await reads.RunAsync(
             context.GetHttpContext(), (member, identity), static (read, report) => ReadLeases(read.member, read.identity, report));

@@ -95,7 +95,7 @@ internal sealed class MaintenanceService(
         {
             // Any user may list the alarms, because `etcdctl endpoint health` does so.
             await callers.RequireUserAsync(member, context);
-            await member.Node.ReadBarrierAsync();
+            await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
             using var view = member.Node.Store.OpenView();
             return new AlarmResponse { Header = member.CompleteHeader(null), Alarms = { view.Alarms(request.Alarm) } };
         }
@@ -185,7 +185,7 @@ internal sealed class MaintenanceService(
         }
 
         var response = request.Action == DowngradeRequest.Types.DowngradeAction.Validate
-            ? await ValidateAsync(member)
+            ? await ValidateAsync(member, context)
             : await ChangeAsync<DowngradeResponse>(
                 member, new Command { Downgrade = new DowngradeRequest { Action = request.Action, Version = target } }, context);
         response.Header = member.CompleteHeader(response.Header);
@@ -203,9 +203,9 @@ internal sealed class MaintenanceService(
         return (TResponse)result.Response!;
     }
 
-    private static async Task<DowngradeResponse> ValidateAsync(RunningMember member)
+    private static async Task<DowngradeResponse> ValidateAsync(RunningMember member, ServerCallContext context)
     {
-        await member.Node.ReadBarrierAsync();
+        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
         using var view = member.Node.Store.OpenView();
         RpcErrors.ThrowIfError(view.Downgrade.Enabled ? StoreError.DowngradeInProgress : null);
         return new DowngradeResponse();

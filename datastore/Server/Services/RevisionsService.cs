@@ -16,7 +16,7 @@ internal sealed class RevisionsService(MemberHost host, CallerAuthenticator call
     public override async Task<ListChangesResponse> ListChanges(ListChangesRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync();
+        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
         var identity = await callers.AuthenticateAsync(member, context);
         var result = await reads.RunAsync(context.GetHttpContext(), member.Node.Store, (store, observer) =>
         {
@@ -31,7 +31,7 @@ internal sealed class RevisionsService(MemberHost host, CallerAuthenticator call
     public override async Task<LocateResponse> Locate(LocateRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync();
+        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
         await callers.RequireRootAsync(member, context);
         var response = await reads.RunAsync(context.GetHttpContext(), member.Node.Store, (store, observer) =>
         {

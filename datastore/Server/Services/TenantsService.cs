@@ -12,13 +12,14 @@ namespace Raft.Server.Services;
 
 /// <summary>Implements raft.v1.Tenants.</summary>
 internal sealed class TenantsService(
-    MemberHost host, CallerAuthenticator callers, ReadScheduler reads, ResponseBudget responses, LoadTable load, WriteGate writes)
+    MemberHost host, CallerAuthenticator callers, ReadScheduler reads, ResponseBudget responses, LoadTable load, WriteGate writes,
+    CallerAccounts accounts)
     : Tenants.TenantsBase
 {
     public override async Task<UsageResponse> Usage(UsageRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync();
+        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
         var identity = await callers.AuthenticateAsync(member, context);
         var result = await reads.RunAsync(context.GetHttpContext(), member.Node.Store, (store, observer) =>
         {
@@ -35,7 +36,7 @@ internal sealed class TenantsService(
     {
         var member = host.Require();
         await callers.RequireRootAsync(member, context);
-        return new() { Header = member.CompleteHeader(null), Rows = { load.Read() } };
+        return new() { Header = member.CompleteHeader(null), Rows = { load.Read() }, Holdings = { accounts.Read() } };
     }
 
     public override async Task<SetQuotaResponse> SetQuota(SetQuotaRequest request, ServerCallContext context)
@@ -51,7 +52,7 @@ internal sealed class TenantsService(
     public override async Task<ListQuotasResponse> ListQuotas(ListQuotasRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync();
+        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
         await callers.RequireRootAsync(member, context);
         using var view = member.Node.Store.OpenView();
         var header = new Protocol.Etcd.ResponseHeader { Revision = view.Revision };

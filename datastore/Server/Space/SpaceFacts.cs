@@ -41,6 +41,15 @@ internal sealed record SpaceFacts(Volume Volume, long QuotaBytes, long StoreByte
     /// <summary>Whether the history has been compacted since the last rewrite started.</summary>
     public bool HasNewCompaction { get; init; }
 
+    /// <summary>Whether this member is a follower that has not applied the entries of which it knew in the previous round.</summary>
+    public bool IsBehind { get; init; }
+
+    /// <summary>Whether this member is a follower, and the previous plan has found that it is catching up.</summary>
+    public bool WasCatchingUp { get; init; }
+
+    /// <summary>Whether compacted revisions have not been removed yet.</summary>
+    public bool HasCompactionWork { get; init; }
+
     public bool IsRewriting { get; init; }
 
     public PastRewrite? LastRewrite { get; init; }

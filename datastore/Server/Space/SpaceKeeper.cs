@@ -28,6 +28,8 @@ internal sealed class SpaceKeeper
     private StoreFit _fit;
     private Task _rewrite = Task.CompletedTask;
     private Task _alarm = Task.CompletedTask;
+    private LogIndex _previousCommit = new(ulong.MaxValue);
+    private bool _wasCatchingUp;
     private long _filesCheckedAt;
     private long? _warnedAt;
     private long? _stalledFileBytes;
@@ -60,16 +62,22 @@ internal sealed class SpaceKeeper
 
         // Read the alarm before the size. A size from before a defragmentation could raise an alarm that has just been disarmed.
         var (isIdle, wasRaising) = (_rewrite.IsCompleted, !_alarm.IsCompleted);
-        var (hasAlarm, hasOwnAlarm, compactedRevision) = ReadStore();
+        var (hasAlarm, hasOwnAlarm, compactedRevision, hasCompactionWork) = ReadStore();
         var checksFiles = isIdle && _time.GetElapsedTime(_filesCheckedAt) >= FileCheckInterval;
         _filesCheckedAt = checksFiles ? _time.GetTimestamp() : _filesCheckedAt;
+        var status = _node.Status.Consensus;
         var known = new SpaceFacts(default, _quotaBytes, StoreBytes: 0)
         {
+            IsBehind = status.Role != Role.Leader && status.Applied < _previousCommit,
+            WasCatchingUp = status.Role != Role.Leader && _wasCatchingUp,
+            HasCompactionWork = hasCompactionWork,
             HasAlarm = hasAlarm,
             HasOversizedFiles = checksFiles && _files.HasOversizedFiles,
             HasManySmallFiles = checksFiles && _files.HasManySmallFiles,
         };
         var (facts, plan) = Apply(known, compactedRevision);
+        _previousCommit = status.Leader == MemberId.None ? new(ulong.MaxValue) : status.ClusterCommit;
+        _wasCatchingUp = plan.IsCatchingUp;
         if (plan.Rewrite != RewriteReason.None && isIdle)
         {
             _rewrite = RunAsync("Reclaiming space", () => RewriteAsync(plan.Rewrite, stop), stop);
@@ -88,12 +96,12 @@ internal sealed class SpaceKeeper
         }
     }
 
-    private (bool HasAlarm, bool HasOwnAlarm, long CompactedRevision) ReadStore()
+    private (bool HasAlarm, bool HasOwnAlarm, long CompactedRevision, bool HasCompactionWork) ReadStore()
     {
         using var view = _node.Store.OpenView();
         var self = _node.Status.Consensus.Id.Value;
         var hasOwnAlarm = view.HasNoSpaceAlarm && view.Alarms(AlarmType.Nospace).Any(alarm => alarm.MemberID == self);
-        return (view.HasNoSpaceAlarm, hasOwnAlarm, view.CompactedRevision);
+        return (view.HasNoSpaceAlarm, hasOwnAlarm, view.CompactedRevision, view.HasCompactionWork);
     }
 
     private (SpaceFacts Facts, SpacePlan Plan) Apply(SpaceFacts known, long compactedRevision)

@@ -17,7 +17,8 @@ internal enum RewriteReason
 /// <param name="Report">The room for writes, and the sizes of the spare log.</param>
 /// <param name="Rewrite">Why the store should be rewritten now.</param>
 /// <param name="ExceedsQuota">Whether the member should raise the NOSPACE alarm.</param>
-internal readonly record struct SpacePlan(SpaceReport Report, StoreFit Fit, RewriteReason Rewrite, bool ExceedsQuota);
+/// <param name="IsCatchingUp">Whether the member replays the log, or has not reclaimed the garbage of a replay yet.</param>
+internal readonly record struct SpacePlan(SpaceReport Report, StoreFit Fit, RewriteReason Rewrite, bool ExceedsQuota, bool IsCatchingUp);
 
 /// <summary>All decisions about a member's disk space, as a pure function. <c>docs/how-to/free-space.md</c> describes them.</summary>
 internal static class SpacePolicy
@@ -63,9 +64,14 @@ internal static class SpacePolicy
             MayRunOut: volume.FreeBytes < facts.UnflushedBytes + (reserve / 2));
 
         // Garbage raises no alarm while a rewrite can remove it. Otherwise, revoking one large lease could stop all puts.
-        var exceedsQuota = store - (facts.LastRewrite is { HasFailed: true } ? 0 : Math.Min(GetGarbageMax(facts), facts.QuotaBytes))
-            > facts.QuotaBytes;
-        return new(report, fit, facts.IsRewriting ? RewriteReason.None : FindRewrite(facts, room, exceedsQuota), exceedsQuota);
+        var garbage = facts.LastRewrite is { HasFailed: true } ? 0 : GetGarbageMax(facts);
+
+        // A replay outruns the removal of the history that it compacts. The leader has enforced the quota on the same writes.
+        var isCatchingUp = facts.IsBehind
+            || (facts.WasCatchingUp && (facts.HasCompactionWork || (store > facts.QuotaBytes && store - garbage <= facts.QuotaBytes)));
+        var exceedsQuota = !isCatchingUp && store - Math.Min(garbage, facts.QuotaBytes) > facts.QuotaBytes;
+        var rewrite = facts.IsRewriting ? RewriteReason.None : FindRewrite(facts, room, exceedsQuota);
+        return new(report, fit, rewrite, exceedsQuota, isCatchingUp);
     }
 
     /// <summary>

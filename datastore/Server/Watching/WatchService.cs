@@ -16,7 +16,7 @@ namespace Raft.Server.Watching;
 
 /// <summary>Implements etcdserverpb.Watch.</summary>
 internal sealed class WatchService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, WatchScheduler scheduler, LoadTable load)
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, WatchScheduler scheduler, LoadTable load, CallerAccounts accounts)
     : WatchMethods.WatchBase
 {
     public override async Task Watch(
@@ -28,9 +28,9 @@ internal sealed class WatchService(
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
-            using var accounting = new WatchAccounting(load, context.GetHttpContext());
+            using var accounting = new WatchAccounting(load, accounts, context.GetHttpContext());
             await using var session = new WatchSession(
-                member, options, requestStream, new WatchWriter(responseStream, context, scheduler), scheduler,
+                member, options, requestStream, new WatchWriter(responseStream, context, scheduler, accounts), scheduler,
                 new WatchAccess(member, callers, scheduler, context.GetHttpContext()), accounting);
             await session.RunAsync(ended.Token);
         }
@@ -41,6 +41,10 @@ internal sealed class WatchService(
             {
                 throw RpcErrors.Create(NodeError.Stopped);
             }
+        }
+        catch (InvalidOperationException) when (context.Deadline <= DateTime.UtcNow)
+        {
+            // At the deadline, gRPC completes the response before it cancels the call, and WatchWriter bypasses its lock.
         }
     }
 }

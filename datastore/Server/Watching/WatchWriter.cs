@@ -11,14 +11,9 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Watching;
 
 /// <summary>Writes the responses of one watch stream. Small responses are flushed in batches, and large responses in chunks.</summary>
-internal sealed class WatchWriter(IServerStreamWriter<WatchFrame> responses, ServerCallContext context, WatchScheduler scheduler)
+internal sealed class WatchWriter(
+    IServerStreamWriter<WatchFrame> responses, ServerCallContext context, WatchScheduler scheduler, CallerAccounts accounts)
 {
-    /// <summary>
-    /// Maximum size of buffered events, in bytes. Above this size, the server flushes the buffer, which applies backpressure if the client
-    /// is slow.
-    /// </summary>
-    private const int UnflushedBytesMax = 64 * 1024;
-
     /// <summary>The number of bytes that the stream writes before it yields to other work.</summary>
     private const int BytesPerYield = 16 * 1024;
 
@@ -53,7 +48,7 @@ internal sealed class WatchWriter(IServerStreamWriter<WatchFrame> responses, Ser
         }
 
         _metrics?.Sent(bytes);
-        if (bytes > UnflushedBytesMax)
+        if (bytes > accounts.StreamBufferBytes)
         {
             await WriteInChunksAsync(frame, bytes, cancellation);
             _unflushedBytes = 0;
@@ -74,7 +69,7 @@ internal sealed class WatchWriter(IServerStreamWriter<WatchFrame> responses, Ser
     /// <summary>Returns whether a response may stay in the buffer.</summary>
     private bool CountAsBuffered(int bytes, bool moreFollows)
     {
-        var isBuffered = moreFollows && _unflushedBytes + bytes <= UnflushedBytesMax;
+        var isBuffered = moreFollows && _unflushedBytes + bytes <= accounts.StreamBufferBytes;
         _unflushedBytes = isBuffered ? _unflushedBytes + bytes : 0;
         return isBuffered;
     }
@@ -89,7 +84,7 @@ internal sealed class WatchWriter(IServerStreamWriter<WatchFrame> responses, Ser
         await using var reset = cancellation.Register(context.GetHttpContext().Abort);
         MessageFrame.WritePrefix(_body, bytes);
         frame.Head.WriteTo(_body);
-        var free = UnflushedBytesMax;
+        var free = accounts.StreamBufferBytes;
         foreach (var field in frame.Events)
         {
             var rest = field;
@@ -97,7 +92,7 @@ internal sealed class WatchWriter(IServerStreamWriter<WatchFrame> responses, Ser
             {
                 _body.Write(rest.Span[..free]);
                 rest = rest[free..];
-                free = UnflushedBytesMax;
+                free = accounts.StreamBufferBytes;
                 await _body.FlushAsync(cancellation);
                 await scheduler.YieldAsync(cancellation);
             }

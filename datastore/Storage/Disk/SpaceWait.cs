@@ -9,7 +9,10 @@ namespace Raft.Storage.Disk;
 /// <param name="announce">Called with the error when a wait begins, and every minute while it lasts.</param>
 public sealed class SpaceWait(Action<string> announce)
 {
+    // The errno values ENOSPC, and EDQUOT on Linux.
     private const int NoSpace = 28;
+    private const int QuotaExceeded = 122;
+
     private const int PauseMs = 200;
     private const int AnnouncementMs = 60_000;
 
@@ -23,8 +26,9 @@ public sealed class SpaceWait(Action<string> announce)
     public void End() => _hasEnded = true;
 
     /// <summary>Whether the error is a lack of space. RocksDB reports only the text of an error.</summary>
-    internal bool Covers(IOException error) =>
-        !_hasEnded && (error.HResult == NoSpace || error.Message.Contains("No space left on device", StringComparison.Ordinal));
+    internal bool Covers(IOException error) => !_hasEnded && (error.HResult is NoSpace or QuotaExceeded
+        || error.Message.Contains("No space left on device", StringComparison.Ordinal)
+        || error.Message.Contains("Disk quota exceeded", StringComparison.Ordinal));
 
     internal void Pause(IOException error)
     {

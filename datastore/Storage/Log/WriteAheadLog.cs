@@ -131,6 +131,9 @@ public sealed class WriteAheadLog : IWriteAheadLog, ISpareLog, IDisposable
         }
     }
 
+    /// <summary>Deletes the whole spare log before it returns. Call this before any other method.</summary>
+    public void DropSpare() => _log.Spare.DropBefore(new(ulong.MaxValue))?.Invoke();
+
     /// <summary>Completes the pending writes, then stops the thread and closes the files.</summary>
     public void Dispose()
     {

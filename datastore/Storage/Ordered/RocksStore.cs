@@ -36,6 +36,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private readonly RocksSettings _settings;
     private WriteBatch _batch = new();
     private readonly StoreSize _size = new();
+    private readonly Lock _opening = new();
     private Generation _current;
     private ulong _number;
     private int _snapshots;
@@ -340,54 +341,70 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     /// </remarks>
     public void CopyTo(string path)
     {
-        var name = GetGenerationName(_number + 1);
+        var name = GetGenerationName(Interlocked.Increment(ref _number));
         SaveCheckpoint(Path.Combine(path, name));
         SetCurrent(new RealDisk(path), name);
     }
 
-    public IReceivedSnapshot Begin() => new StagedSnapshot(Path.Combine(_staging, $"in-{Interlocked.Increment(ref _snapshots)}"));
+    public IReceivedSnapshot Begin() => new StagedSnapshot(Path.Combine(_staging, $"in-{Interlocked.Increment(ref _snapshots)}"), OpenNext);
 
-    public void Install(IReceivedSnapshot snapshot)
+    /// <summary>Atomically and durably replaces the contents with a received snapshot.</summary>
+    public void Install(IReceivedSnapshot snapshot) => SwitchTo(snapshot)();
+
+    public Action SwitchTo(IReceivedSnapshot snapshot)
     {
-        var staged = (StagedSnapshot)snapshot;
-        var number = _number + 1;
-        var name = GetGenerationName(number);
-        var path = Path.Combine(_path, name);
-        staged.MoveTo(path);
-        var disk = new RealDisk(_path);
-        disk.SyncDirectory();
-
-        // Open the new database before switching to it, so that a damaged snapshot cannot replace the current database.
-        Generation next;
-        try
-        {
-            next = Generation.Open(path, _settings, Damage, create: false);
-        }
-        catch (StoreException)
-        {
-            Directory.Delete(path, recursive: true);
-            throw;
-        }
-
-        SetCurrent(disk, name);
-        var old = _current;
+        var (old, next) = (_current, ((StagedSnapshot)snapshot).TakeGeneration());
         Volatile.Write(ref _current, next);
-        _number = number;
         _size.Invalidate();
-        old.MarkObsolete();
-        old.Release();
-        ShapeUnlessFitted();
+        return () =>
+        {
+            try
+            {
+                SetCurrent(new RealDisk(_path), Path.GetFileName(next.Path));
+                old.MarkObsolete();
+            }
+            finally
+            {
+                old.Release();
+            }
+
+            ShapeUnlessFitted();
+        };
     }
 
     /// <summary>Closes the store. The database remains open until its last view and cursor are disposed.</summary>
     public void Dispose()
     {
-        if (!_disposed)
+        lock (_opening)
         {
-            _disposed = true;
-            _current.Release();
-            _batch.Dispose();
-            _settings.Dispose();
+            if (!_disposed)
+            {
+                _disposed = true;
+                _current.Release();
+                _batch.Dispose();
+                _settings.Dispose();
+            }
+        }
+    }
+
+    /// <summary>Opens a received snapshot as a further generation, so that a damaged one cannot replace the current database.</summary>
+    private Generation OpenNext(string staged)
+    {
+        lock (_opening)
+        {
+            ObjectDisposedException.ThrowIf(_disposed, this);
+            var path = Path.Combine(_path, GetGenerationName(Interlocked.Increment(ref _number)));
+            Directory.Move(staged, path);
+            try
+            {
+                new RealDisk(_path).SyncDirectory();
+                return Generation.Open(path, _settings, Damage, create: false);
+            }
+            catch
+            {
+                Directory.Delete(path, recursive: true);
+                throw;
+            }
         }
     }
 

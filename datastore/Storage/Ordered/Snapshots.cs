@@ -63,14 +63,17 @@ internal sealed class StagedSnapshot : IReceivedSnapshot
     private const int FilesMax = 1_000_000;
 
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
+    private readonly Func<string, Generation>? _open;
+    private Generation? _generation;
     private string? _path;
     private FileStream? _file;
     private string? _fileName;
     private bool _isComplete;
 
-    public StagedSnapshot(string path)
+    /// <param name="open">Moves the complete files into the store, and opens them. Without it, they are only verified.</param>
+    public StagedSnapshot(string path, Func<string, Generation>? open = null)
     {
-        _path = path;
+        (_path, _open) = (path, open);
         Directory.CreateDirectory(path);
     }
 
@@ -109,28 +112,24 @@ internal sealed class StagedSnapshot : IReceivedSnapshot
             throw new InvalidDataException($"The snapshot does not contain an intact store: {error.Message}", error);
         }
 
+        if (_open is not null)
+        {
+            _generation = await Task.Factory.StartNew(
+                () => _open(_path!), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+        }
+
         _isComplete = true;
     }
 
-    /// <summary>Moves the complete snapshot into the store, which then owns the files.</summary>
-    public void MoveTo(string path)
-    {
-        if (_path is null || !_isComplete)
-        {
-            throw new InvalidOperationException("A snapshot can be installed once, after it is complete.");
-        }
-
-        if (Directory.Exists(path))
-        {
-            Directory.Delete(path, recursive: true); // left by an interrupted installation
-        }
-
-        Directory.Move(_path, path);
-        _path = null;
-    }
+    /// <summary>Hands the complete snapshot to the store, which then owns the files.</summary>
+    public Generation TakeGeneration() => Interlocked.Exchange(ref _generation, null)
+        ?? throw new InvalidOperationException("A snapshot can be installed once, after it is complete.");
 
     public void Dispose()
     {
+        _generation?.MarkObsolete();
+        _generation?.Release();
+        _generation = null;
         _file?.Dispose();
         _file = null;
         if (_path is not null && Directory.Exists(_path))

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Robustness.Tests;
+using Raft.Robustness.Tests.Soak;
 
-// Runs the suite if --minutes or --seed is given. Otherwise, runs the tests as xunit's generated entry point would.
+// Runs the suite or the soak test if --minutes or --seed is given. Otherwise, runs the tests as xunit's generated entry point would.
 try
 {
     if (RobustnessCommand.Parse(args) is { } command)
-        return await command.RunAsync();
+        return await (args.Contains("--soak") ? SoakRun.RunAsync(command.Minutes, args.Contains("--leak")) : command.RunAsync());
 }
 catch (FormatException error)
 {

@@ -5,12 +5,20 @@
 #   run.sh --minutes 60           selects a random seed and prints it
 #   run.sh --minutes 60 --seed 7  replays the faults for this seed
 #   run.sh --minutes 20 --skip-syncs log   must fail: the members' syncs of the log, or of the store, do nothing
+#   run.sh --minutes 60 --soak    runs the soak test instead, with the image's server binary; with --leak, it must fail
 set -euo pipefail
 CDPATH='' cd "$(dirname "$0")"
 # shellcheck source=operator/deploy/prerequisites.sh
 source ../../../operator/deploy/prerequisites.sh
 need_packages e2fsprogs iproute2 iptables gcc libc6-dev
-Workload/go-client/build.sh
+if [[ " $* " != *" --soak "* ]]; then
+  Workload/go-client/build.sh
+elif [ -z "${RAFT_SERVER:-}" ]; then
+  need_linker
+  published=$(cd ../../.. && pwd)/artifacts/publish/raft-datastore
+  dotnet publish ../../../datastore/Server -c Release -p:ForImage=true -o "$published" --nologo -v quiet
+  export RAFT_SERVER=$published/Raft.Server
+fi
 [ $# -gt 0 ] || set -- --minutes 5
 dotnet build Raft.Robustness.Tests.csproj -c Release --nologo -v quiet
 # Clean up even if the process was killed.

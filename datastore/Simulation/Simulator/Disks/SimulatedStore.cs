@@ -89,25 +89,18 @@ internal sealed class SimulatedStore : IStateStore
 
     public IStateSnapshot TakeSnapshot() => new Snapshot(_present.Clone());
 
-    public void Install(IReceivedSnapshot snapshot)
+    public Action SwitchTo(IReceivedSnapshot snapshot)
     {
         OnStep();
         _present.ReplaceWith(((Snapshot)snapshot).Content);
-        _recoverable.Clear();
         _recoverable.Add(_present.Clone());
         Notify(OnInstalled, _present.Get(AppliedRecord));
-        OnStep();
-    }
-
-    /// <summary>
-    /// Replaces the store's contents without making them durable. This behaviour is deliberately incorrect and is used only for mutation
-    /// testing.
-    /// </summary>
-    public void Replace(OrderedBatch batch)
-    {
-        _present.Write(batch);
-        _recoverable.Add(_present.Clone());
-        Notify(OnInstalled, _present.Get(AppliedRecord));
+        return () =>
+        {
+            OnStep();
+            _recoverable.RemoveRange(0, _recoverable.Count - 1);
+            OnStep();
+        };
     }
 
     /// <summary>Reverts to a randomly chosen state that could survive a crash.</summary>

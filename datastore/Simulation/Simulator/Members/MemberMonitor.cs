@@ -22,6 +22,13 @@ internal sealed class MemberMonitor(ClusterUnderTest cluster, SimulatedMember me
     private EntryId _applied;
     private Configuration _configuration = Configuration.Empty;
     private LogIndex _commit;
+
+    /// <summary>
+    /// The index of a snapshot whose log writes the member still holds back. They are older than the current commit index, so they are
+    /// judged by this one.
+    /// </summary>
+    private LogIndex? _installing;
+
     private Term _ledTerm;
     private long _revision;
     private long _ticks;
@@ -61,7 +68,7 @@ internal sealed class MemberMonitor(ClusterUnderTest cluster, SimulatedMember me
     public void OnStarting(RecoveredLog recovered)
     {
         _memory = new LogImage(recovered);
-        _commit = default;
+        (_commit, _installing) = (default, null);
         _ledTerm = default;
         _revision = 0;
     }
@@ -79,7 +86,7 @@ internal sealed class MemberMonitor(ClusterUnderTest cluster, SimulatedMember me
         {
             cluster.Checker.CheckLogged(member.Id, GetPrevious(write, entry), entry);
             SafetyChecker.Verify(
-                entry.Id.Index > _commit || write.Snapshot is not null || Memory.Holds(entry.Id),
+                entry.Id.Index > (_installing ?? _commit) || write.Snapshot is not null || Memory.Holds(entry.Id),
                 SafetyRule.CommittedEntries,
                 $"member {member.Id} replaces entry {entry.Id.Index}, although its commit index is {_commit}",
                 member.Id);
@@ -96,7 +103,7 @@ internal sealed class MemberMonitor(ClusterUnderTest cluster, SimulatedMember me
             SafetyRule.ApplyOrder,
             $"member {member.Id} installs a snapshot of index {last.Index} after it has applied index {_applied.Index}",
             member.Id);
-        (_applied, _configuration) = (last, configuration);
+        (_applied, _configuration, _installing) = (last, configuration, last.Index);
         cluster.Trace.Note(member.Id, $"member {member.Id} installs a snapshot of {last}");
         cluster.Checker.SampleState(member.Id, last, () => StateHash.Of(member.Store.Present));
     }
@@ -158,7 +165,7 @@ internal sealed class MemberMonitor(ClusterUnderTest cluster, SimulatedMember me
             member.Id);
         if (_ledTerm == consensus.Term && commit > _commit && _memory.At(commit) is { } committed)
             SafetyChecker.CheckCommittedTerm(member.Id, committed.Id, consensus.Term);
-        _commit = commit;
+        (_commit, _installing) = (commit, _memory.Base.Index < _installing ? _installing : null);
         var isLeader = consensus.Role == Role.Leader;
         if (isLeader && _ledTerm != consensus.Term)
             _quorumSince = _ticks;

@@ -69,7 +69,7 @@ internal static class StateMutations
 
         public virtual IStateSnapshot TakeSnapshot() => store.TakeSnapshot();
 
-        public virtual void Install(IReceivedSnapshot snapshot) => store.Install(snapshot);
+        public virtual Action SwitchTo(IReceivedSnapshot snapshot) => store.SwitchTo(snapshot);
 
         public void Dispose() => store.Dispose();
     }
@@ -99,27 +99,21 @@ internal static class StateMutations
 
     private sealed class MergesSnapshot(SimulatedStore store) : StoreWrapper(store)
     {
-        public override void Install(IReceivedSnapshot snapshot)
+        public override Action SwitchTo(IReceivedSnapshot snapshot)
         {
             var content = ((SimulatedStore.Snapshot)snapshot).Content;
             var both = Real.Present.Clone();
             both.Write(Of(content.Content.Select(static pair => new OrderedWrite(OrderedWriteKind.Put, pair.Key, pair.Value))));
-            Real.Install(new SimulatedStore.Snapshot(both));
+            return Real.SwitchTo(new SimulatedStore.Snapshot(both));
         }
     }
 
     private sealed class InstallsWithoutFlush(SimulatedStore store) : StoreWrapper(store)
     {
-        public override void Install(IReceivedSnapshot snapshot)
+        public override Action SwitchTo(IReceivedSnapshot snapshot)
         {
-            var content = ((SimulatedStore.Snapshot)snapshot).Content;
-            var batch = new OrderedBatch();
-            using var old = Real.OpenCursor();
-            for (var hasCurrent = old.SeekAtOrAfter([]); hasCurrent; hasCurrent = old.MoveNext())
-                batch.Delete(old.Key.ToArray());
-            foreach (var (key, value) in content.Content)
-                batch.Put(key, value);
-            Real.Replace(batch);
+            Real.SwitchTo(snapshot);
+            return static () => { };
         }
     }
 

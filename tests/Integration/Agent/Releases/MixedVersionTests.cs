@@ -84,6 +84,34 @@ public sealed class MixedVersionTests
     }
 
     [Fact]
+    public async Task Old_and_new_members_keep_the_same_data_while_users_change_under_writes()
+    {
+        await using var cluster = await LocalCluster.StartAsync(new Release(Release.Fifth).Server, size: 3);
+        await cluster.WaitForLatestVersionAsync();
+        await SampleData.WriteAsync(cluster.GetChannel(cluster.Members[0]), round: 1);
+        await cluster.Members[0].Process!.TerminateAsync();
+        await ReplaceAsync(cluster, cluster.Members[0], ServerProgram.Raft.With("--hold-cluster-version"));
+        await cluster.WaitUntilReadyAsync();
+        var root = await SampleData.LogInAsync(cluster.GetChannel(cluster.Members[0]));
+        var rejected = 0;
+
+        await Parallel.ForAsync(0, 900, new ParallelOptions { MaxDegreeOfParallelism = 12 }, async (number, stop) =>
+        {
+            var channel = cluster.GetChannel(cluster.Members[number % 3]);
+            Task call = number % 10 == 0
+                ? new Auth.AuthClient(channel).RoleAddAsync(new() { Name = $"{number}" }, root, null, stop).ResponseAsync
+                : new KV.KVClient(channel).PutAsync(new() { Key = ByteString.CopyFromUtf8($"{number}") }, root, null, stop).ResponseAsync;
+            if (await Record.ExceptionAsync(() => call) is RpcException { Status.Detail: "etcdserver: revision of auth store is old" })
+                Interlocked.Increment(ref rejected);
+            else
+                await call;
+        });
+
+        Assert.NotEqual(0, rejected);
+        await AssertAllHaveAsync(cluster, await SampleData.DescribeAsync(cluster.GetChannel(cluster.Members[1])));
+    }
+
+    [Fact]
     public async Task The_fourth_release_ignores_the_spare_log_and_catches_up_from_that_of_others()
     {
         var (old, current) = (new Release(Release.Fourth).Server, ServerProgram.Raft.With("--hold-cluster-version"));

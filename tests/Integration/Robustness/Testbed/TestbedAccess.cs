@@ -15,6 +15,9 @@ internal sealed class TestbedAccess
     public const string Administrator = "root";
     public const string Client = "app";
 
+    /// <summary>A user whose program never closes anything.</summary>
+    public const string Careless = "careless";
+
     private readonly string _folder;
 
     public TestbedAccess(string folder, string[] addresses)
@@ -27,6 +30,7 @@ internal sealed class TestbedAccess
         authority.IssueFor(folder, "member", addresses);
         authority.Issue(folder, Administrator);
         authority.Issue(folder, Client);
+        authority.Issue(folder, Careless);
     }
 
     public IEnumerable<string> ServerFlags =>
@@ -51,7 +55,7 @@ internal sealed class TestbedAccess
         },
     };
 
-    /// <summary>Creates both users, lets the client use all keys, and enables authentication.</summary>
+    /// <summary>Creates the users, lets the clients use all keys, and enables authentication.</summary>
     public static async Task EnableUsersAsync(TestbedCluster cluster)
     {
         var all = ByteString.CopyFrom(0);
@@ -62,6 +66,8 @@ internal sealed class TestbedAccess
             await CallAsync(auth => auth.UserGrantRoleAsync(new() { User = name, Role = name }));
         }
 
+        await CallAsync(auth => auth.UserAddAsync(new() { Name = Careless, Options = new() { NoPassword = true } }));
+        await CallAsync(auth => auth.UserGrantRoleAsync(new() { User = Careless, Role = Client }));
         await CallAsync(auth => auth.RoleGrantPermissionAsync(
             new() { Name = Client, Perm = new() { PermType = Permission.Types.Type.Readwrite, Key = all, RangeEnd = all } }));
         await CallAsync(auth => auth.AuthEnableAsync(new()));

@@ -58,7 +58,10 @@ internal sealed class TestbedCluster : IAsyncDisposable
             foreach (var member in cluster.All)
             {
                 await network.ConnectAsync(member.Index);
-                await member.Disk.MountAsync();
+                if (setup.DataFolder is null)
+                    await member.Disk.MountAsync();
+                else
+                    Directory.CreateDirectory($"{setup.DataFolder}/{member.Name}");
             }
             cluster.Members = [.. cluster.All.Take(Size)];
             cluster.Members.ForEach(member => member.Start(isNewCluster: true, cluster.InitialCluster()));

@@ -27,7 +27,7 @@ internal sealed class TestbedMember : IAsyncDisposable
         _network = network;
         _shimLibrary = shimLibrary;
         _logFile = Path.Combine(logFolder, $"{Name}.log");
-        Disk = new MemberVolume($"{network.Folder}/{Name}");
+        Disk = new MemberVolume($"{setup.DataFolder ?? network.Folder}/{Name}");
         Shim = new FaultShim($"{network.Folder}/{Name}.faults") { SkippedSyncs = setup.SkippedSyncs };
         _channel = Connect(TestbedAccess.Administrator);
         Cluster = new Cluster.ClusterClient(_channel);
@@ -54,6 +54,8 @@ internal sealed class TestbedMember : IAsyncDisposable
 
     public Lease.LeaseClient Leases { get; }
 
+    public Watch.WatchClient Watches => new(_channel);
+
     public Auth.AuthClient Auth => new(_channel);
 
     public Protocol.V1.Tenants.TenantsClient Tenants => new(_channel);
@@ -62,6 +64,8 @@ internal sealed class TestbedMember : IAsyncDisposable
     public TestbedAccess? Access { get; }
 
     public bool IsRunning => _process is { HasExited: false };
+
+    public int? ProcessId => _process?.Id;
 
     /// <summary>The exit code if the process exited without being killed; otherwise null.</summary>
     public int? UnexpectedExitCode => _process is { HasExited: true } ended ? ended.ExitCode : null;
@@ -73,6 +77,7 @@ internal sealed class TestbedMember : IAsyncDisposable
     /// <summary>Creates a separate connection for a client.</summary>
     public GrpcChannel Connect(string user = TestbedAccess.Client) => GrpcChannel.ForAddress(ClientUrl, new GrpcChannelOptions
     {
+        DisposeHttpClient = true,
         InitialReconnectBackoff = TimeSpan.FromMilliseconds(100),
         MaxReconnectBackoff = TimeSpan.FromSeconds(1),
         HttpHandler = new SocketsHttpHandler
@@ -92,18 +97,21 @@ internal sealed class TestbedMember : IAsyncDisposable
     {
         _arguments =
         [
-            "netns", "exec", _network.NamespaceOf(Index), "env", $"LD_PRELOAD={_shimLibrary}", $"FAULT_SHIM={Shim.Path}",
+            .. _setup.MemoryBytes is { } bytes ? MemoryGroup.Create(_network.NamespaceOf(Index), bytes) : [],
+            // Unlike ip netns exec, nsenter leaves the control groups visible.
+            "nsenter", $"--net=/run/netns/{_network.NamespaceOf(Index)}",
+            "env", $"LD_PRELOAD={_shimLibrary}", $"FAULT_SHIM={Shim.Path}", .. _setup.Leaks ? ["FAULT_LEAK=1"] : (string[])[],
             .. _setup.FindServer(Index, isFounder: isNewCluster), .. Access?.ServerFlags ?? [],
             .. ServerProgram.GetClusterFlags(
                 Name, Disk.DataDirectory, ClientUrl, PeerUrl, initialCluster, isNewCluster ? "new" : "existing"),
-            // Depending on the leader, even a briefly stopped member needs the spare log or a snapshot.
-            "--snapshot-count=1000",
+            .. _setup.Flags,
         ];
         Restart();
     }
 
     /// <summary>Restarts the server with the same arguments, unless it is running.</summary>
-    public void Restart() => Disk.Use(() => _process = IsRunning ? _process : ChildProcess.Start("ip", _arguments, onLine: Log));
+    public void Restart() =>
+        Disk.Use(() => _process = IsRunning ? _process : ChildProcess.Start(_arguments[0], _arguments[1..], onLine: Log));
 
     /// <summary>Kills the process, and discards all that it has not synced.</summary>
     public Task CutPowerAsync() => Disk.CutPowerAsync(async () =>

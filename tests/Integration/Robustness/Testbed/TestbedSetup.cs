@@ -8,6 +8,18 @@ namespace Raft.Robustness.Tests.Testbed;
 /// <param name="SkippedSyncs">A defect that the run must detect.</param>
 internal sealed record TestbedSetup(int Seed, DataFolders SkippedSyncs = DataFolders.None)
 {
+    /// <summary>The memory limit that the kernel enforces for each member, or null.</summary>
+    public long? MemoryBytes { get; init; }
+
+    /// <summary>A folder for the members' data, or null for small volumes in memory, which would count against that limit.</summary>
+    public string? DataFolder { get; init; }
+
+    /// <summary>Whether the members leak with each connection, which a soak test must detect.</summary>
+    public bool Leaks { get; init; }
+
+    /// <summary>By default, even a briefly stopped member needs the spare log or a snapshot, depending on the leader.</summary>
+    public IReadOnlyList<string> Flags { get; init; } = ["--snapshot-count=1000"];
+
     public bool HasTls => Seed % 3 > 0;
 
     /// <summary>Whether authentication is enabled. The clients' certificates name their users.</summary>

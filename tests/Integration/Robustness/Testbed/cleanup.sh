@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Removes the processes, namespaces, bridges, firewall rules and mounts of a run.
+# Removes the processes, namespaces, bridges, firewall rules, mounts and control groups of a run.
 #   cleanup.sh ID   cleans up the given run
 #   cleanup.sh      cleans up all runs whose process has exited
 set -uo pipefail
@@ -19,6 +19,7 @@ clean_up() {
   iptables -w -D FORWARD -i "rbt$id" ! -o "rbt$id" -j DROP 2> /dev/null
   ip link del "rbt$id" 2> /dev/null
   for mount in $(awk -v prefix="$runs/$id/" 'index($2, prefix) == 1 { print $2 }' /proc/mounts); do umount -l "$mount"; done
+  find /sys/fs/cgroup -depth -type d -name "rbt-$id-*" -exec rmdir {} + 2> /dev/null
   rm -rf "${runs:?}/$id" "$runs/$id.pid"
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Intercepts libc functions in one process, to shift its clock and to delay, stop or skip its syncs. The fault settings are read on
-// each call from a small file, which the tests have mapped into memory (FaultShim.cs).
+// each call from a small file, which the tests have mapped into memory (FaultShim.cs). With FAULT_LEAK set, each connection leaks.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
@@ -30,6 +31,7 @@ static volatile struct faults *faults;
 static int (*real_clock_gettime)(clockid_t, struct timespec *);
 static int (*real_fdatasync)(int);
 static int (*real_fsync)(int);
+static int (*real_accept4)(int, __SOCKADDR_ARG, socklen_t *, int);
 static void *(*real_dlsym)(void *, const char *);
 
 static void find_real_functions(void) {
@@ -39,6 +41,7 @@ static void find_real_functions(void) {
     real_dlsym = dlvsym(RTLD_NEXT, "dlsym", versions[i]);
   if (!real_dlsym) abort();
   real_clock_gettime = real_dlsym(RTLD_NEXT, "clock_gettime");
+  real_accept4 = real_dlsym(RTLD_NEXT, "accept4");
   real_fdatasync = real_dlsym(RTLD_NEXT, "fdatasync");
   real_fsync = real_dlsym(RTLD_NEXT, "fsync");
 }
@@ -51,6 +54,17 @@ __attribute__((constructor)) static void attach(void) {
   void *mapped = mmap(NULL, sizeof *faults, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
   close(file);
   if (mapped != MAP_FAILED) faults = mapped;
+}
+
+int accept4(int listener, __SOCKADDR_ARG address, socklen_t *length, int flags) {
+  enum { LEAKED_BYTES = 16 * 1024 };
+  find_real_functions();
+  int connection = real_accept4(listener, address, length, flags);
+  if (connection >= 0 && getenv("FAULT_LEAK")) {
+    open("/dev/null", O_RDONLY | O_CLOEXEC);
+    mmap(NULL, LEAKED_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
+  }
+  return connection;
 }
 
 int clock_gettime(clockid_t clock, struct timespec *now) {

@@ -15,38 +15,65 @@ public sealed class LimitsTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Rejects_calls_beyond_the_limit_but_still_serves_health_checks()
+    public async Task A_client_with_too_many_streams_is_refused_and_named_but_can_still_write_and_renew()
     {
-        await using var cluster = await LocalCluster.StartAsync(1, "--max-open-calls=20");
+        await using var cluster = await LocalCluster.StartAsync(1, "--max-open-calls=128");
         var member = cluster.Members[0];
         var channel = cluster.GetChannel(member);
-        var (watch, kv) = (new Watch.WatchClient(channel), new KV.KVClient(channel));
+        var (watch, kv, leases) = (new Watch.WatchClient(channel), new KV.KVClient(channel), new Lease.LeaseClient(channel));
         var streams = new List<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>>();
-        for (var count = 0; count < 20; count++)
+        for (var count = 0; count < 105; count++)
         {
             streams.Add(watch.Watch(cancellationToken: Stop));
             Assert.True((await CreateAsync(streams[^1])).Created);
         }
 
-        await AssertRejectedAsync(kv.PutAsync(new() { Key = Bytes("a") }, cancellationToken: Stop).ResponseAsync);
         using (var further = watch.Watch(cancellationToken: Stop))
         {
             await AssertRejectedAsync(further.ResponseStream.MoveNext(Stop));
         }
 
-        using (var http = new HttpClient())
-        using (var json = new StringContent("""{"key":"YQ=="}""", System.Text.Encoding.UTF8, "application/json"))
+        var lease = await leases.LeaseGrantAsync(new() { TTL = 600 }, cancellationToken: Stop);
+        using var renewals = leases.LeaseKeepAlive(cancellationToken: Stop);
+        await renewals.RequestStream.WriteAsync(new() { ID = lease.ID }, Stop);
+        Assert.True(await renewals.ResponseStream.MoveNext(Stop));
+        using var otherChannel = GrpcChannel.ForAddress(member.ClientUrl);
+        using var other = new Watch.WatchClient(otherChannel).Watch(cancellationToken: Stop);
+        Assert.True((await CreateAsync(other)).Created);
+        await kv.PutAsync(new() { Key = Bytes("a") }, cancellationToken: Stop);
+        Assert.True(await streams[0].ResponseStream.MoveNext(Stop));
+
+        var load = await new Protocol.V1.Tenants.TenantsClient(channel).LoadAsync(new(), cancellationToken: Stop);
+        Assert.Matches(@"\n- +127.0.0.1 +\d+ +106 +\d+ +106 +[\d.]+ MiB", Protocol.TenantTables.Format(load));
+        await Until.TrueAsync("the log names the client", () => member.Process!.Output.Contains("Refusing further streams of 127.0.0.1"));
+        streams.ForEach(stream => stream.Dispose());
+        await LocalCluster.WaitUntilAsync("streams are accepted again", member, async () =>
         {
-            using var response = await http.PostAsync(new Uri(member.ClientUrl + "/v3/kv/range"), json, Stop);
-            Assert.Contains("etcdserver: too many requests", await response.Content.ReadAsStringAsync(Stop), StringComparison.Ordinal);
+            using var further = watch.Watch(cancellationToken: Stop);
+            return (await CreateAsync(further)).Created;
+        });
+    }
+
+    [Fact]
+    public async Task A_stalled_JSON_watcher_gives_its_memory_to_a_list()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, "--memory-limit=128MiB");
+        var member = cluster.Members[0];
+        using var http = new HttpClient { BaseAddress = new(member.ClientUrl) };
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/v3/watch");
+        request.Content = new StringContent("""{"create_request":{"key":"YQ=="}}""");
+        using var stalled = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Stop);
+        var put = new PutRequest { Key = Bytes("a"), Value = ByteString.CopyFrom(new byte[1_000_000]) };
+        for (var count = 0; count < 30; count++)
+        {
+            await new KV.KVClient(cluster.GetChannel(member)).PutAsync(put, cancellationToken: Stop);
         }
 
-        await cluster.WaitUntilReadyAsync(member);
-        streams[0].Dispose();
-        await LocalCluster.WaitUntilAsync("calls are accepted again", member, async () =>
-            (await kv.PutAsync(new() { Key = Bytes("a") }, cancellationToken: Stop)).Header.Revision > 0);
-        Assert.True(await streams[1].ResponseStream.MoveNext(Stop));
-        streams.ForEach(stream => stream.Dispose());
+        await LocalCluster.WaitUntilAsync("a list has replaced the watcher", member, async () =>
+        {
+            using var list = await http.PostAsync(new Uri("/v3/kv/range", UriKind.Relative), new StringContent("""{"key":"YQ=="}"""), Stop);
+            return list.IsSuccessStatusCode && (await Scrape.ReadAsync(member.ClientUrl))["etcd_debugging_mvcc_watcher_total"] == 0;
+        });
     }
 
     [Fact]
@@ -191,7 +218,7 @@ public sealed class LimitsTests
 
     [Theory]
     [InlineData("--max-watchers-per-stream=10")]
-    [InlineData("--max-watchers=10")]
+    [InlineData("--max-watchers=11")] // the last one is left for another connection
     public async Task Cancels_watchers_beyond_the_limit(string flag)
     {
         await using var cluster = await LocalCluster.StartAsync(1, flag);

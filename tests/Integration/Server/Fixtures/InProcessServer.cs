@@ -48,6 +48,8 @@ internal sealed class InProcessServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _app.DisposeAsync();
-        _folder.Delete(recursive: true);
+
+        // A rewrite of the store can outlast the member, which normally ends with its process.
+        await Until.TrueAsync("the data is deleted", () => Record.Exception(() => _folder.Delete(recursive: true)) is null);
     }
 }

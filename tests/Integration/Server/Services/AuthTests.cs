@@ -390,7 +390,27 @@ public sealed class AuthTests
     }
 
     [Fact]
-    public async Task Signed_tokens_are_valid_until_users_or_roles_change()
+    public async Task Changes_of_other_users_fail_no_login_and_no_request()
+    {
+        await using var cluster = await LocalCluster.StartAsync(3, "--bcrypt-cost=4");
+        await cluster.WaitForLatestVersionAsync();
+        var root = await AddAliceAsync(cluster);
+        var provisioning = Parallel.ForAsync(0, 200, async (number, stop) =>
+            await GetAuth(cluster, cluster.Members[number % 3]).RoleAddAsync(new() { Name = $"{number}" }, root, cancellationToken: stop));
+
+        do
+        {
+            var alice = await TokenAsync(cluster, cluster.Members[1], "alice", "pw");
+            await Task.WhenAll(cluster.Members.Select(member => GetKv(cluster, member).PutAsync(Put("a"), alice).ResponseAsync));
+        }
+        while (!provisioning.IsCompleted);
+
+        await provisioning;
+        Assert.Equal(201, (await GetAuth(cluster, cluster.Members[0]).RoleListAsync(new(), root)).Roles.Count);
+    }
+
+    [Fact]
+    public async Task Signed_tokens_are_valid_until_their_password_changes()
     {
         using var key = RSA.Create(2048);
         await using var cluster = new LocalCluster(ServerProgram.Raft, 3);
@@ -399,6 +419,7 @@ public sealed class AuthTests
         var flags = new[] { "--bcrypt-cost=4", $"--auth-token=jwt,sign-method=RS256,priv-key={file},pub-key={file},ttl=10m" };
         cluster.Members.ForEach(member => cluster.Start(member, options: flags));
         await cluster.WaitUntilReadyAsync();
+        await cluster.WaitForLatestVersionAsync();
         var member = cluster.Members[0];
         var root = await EnableAsync(cluster, member);
         await GetKv(cluster, cluster.Members[1]).PutAsync(Put("a"), root);
@@ -412,6 +433,8 @@ public sealed class AuthTests
         await GetKv(cluster, member).PutAsync(Put("a"), root);
 
         await GetAuth(cluster, member).UserAddAsync(new() { Name = "alice", Password = "pw" }, root);
+        await GetKv(cluster, member).PutAsync(Put("a"), root);
+        await GetAuth(cluster, member).UserChangePasswordAsync(new() { Name = "root", Password = "root" }, root);
         await AssertRejectedAsync(
             StatusCode.InvalidArgument, "etcdserver: revision of auth store is old",
             GetKv(cluster, member).PutAsync(Put("a"), root).ResponseAsync);

@@ -27,6 +27,22 @@ public class SickMemberTests
     }
 
     [Fact]
+    public void The_leadership_does_not_circle_among_members_whose_stores_are_all_stuck()
+    {
+        var cluster = Start();
+        foreach (var member in cluster.Members)
+            member.Module.IsStoreStuck = true;
+        cluster.Tick(100);
+        Assert.Equal(TransferResult.Started, cluster.Leader.Module.TransferLeadership(Id(3)));
+        cluster.Tick(5);
+        var term = cluster.Leader.Status.Term;
+
+        cluster.Tick(200);
+
+        Assert.Equal((term, Ailment.StalledStore), (cluster.Leader.Status.Term, cluster.Leader.Status.Ailment));
+    }
+
+    [Fact]
     public void A_stalled_leader_stays_if_the_others_cannot_commit_without_it()
     {
         var cluster = Start();

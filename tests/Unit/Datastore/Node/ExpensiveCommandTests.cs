@@ -102,6 +102,7 @@ public sealed class ExpensiveCommandTests
         leader.State.CompleteFlush();
         leader.State.PausesFlushes = false;
         leader.BackgroundQueue.Dequeue()();
+        leader.BackgroundQueue = null;
         cluster.Complete(delete);
         cluster.TickUntil(() => cluster[3].Status.Consensus.Applied == leader.Status.Consensus.Applied || cluster[3].Failure is not null);
         Assert.Null(cluster[3].Failure);

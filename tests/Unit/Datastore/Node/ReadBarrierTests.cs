@@ -85,4 +85,21 @@ public sealed class ReadBarrierTests
         cluster.Complete(cluster.Leader.Node.ReadBarrierAsync());
         Assert.Equal("1", cluster.Leader.Get("a"));
     }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_read_without_a_quorum_ends_when_its_caller_leaves(ulong id)
+    {
+        var (cluster, caller) = (new TestCluster().Elect(), new Caller());
+        cluster.Network.Drops = static _ => true;
+        var (read, other) = (cluster[id].Node.ReadBarrierAsync(caller), cluster[id].Node.ReadBarrierAsync(new Caller()));
+        cluster.Tick();
+
+        caller.HasLeft = true;
+        cluster.Tick();
+
+        Assert.Equal((true, false), (read.IsCompleted, other.IsCompleted));
+        Assert.Equal(NodeError.Abandoned, cluster.GetRejection(read).Error);
+    }
 }

@@ -52,6 +52,51 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    public void A_leader_keeps_its_term_while_it_takes_a_slow_snapshot()
+    {
+        var log = CompactWithoutMember3();
+        var (leader, term) = (_cluster.Leader, _cluster.Leader.Status.Consensus.Term);
+        var background = leader.BackgroundQueue = [];
+        _cluster[3].Start(log);
+        _cluster.TickUntil(() => background.Count > 0);
+        var put = leader.Put("meanwhile", "v");
+
+        _cluster.Tick(100);
+        Assert.Equal((0, false), (leader.Status.Counters.SnapshotsSent, put.IsCompleted));
+        leader.BackgroundQueue = null;
+        background.Dequeue()();
+
+        _cluster.Complete(put);
+        _cluster.TickUntil(HasMember3CaughtUp);
+        Assert.Equal((term, 1), (_cluster.Leader.Status.Consensus.Term, leader.Status.Counters.SnapshotsSent));
+        _cluster.AssertSameState();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_follower_answers_the_leader_but_keeps_its_log_until_a_snapshot_is_durable(bool crashes)
+    {
+        var (log, follower) = (CompactWithoutMember3(), _cluster[3]);
+        var background = follower.BackgroundQueue = [];
+        follower.Start(log);
+        _cluster.TickUntil(() => background.Count > 0);
+
+        _cluster.Tick(15);
+        Assert.Equal(log.Base, follower.Log.Base);
+        Assert.True(_cluster.Leader.Status.Consensus.Progress[follower.Id].RecentlyActive);
+        follower.BackgroundQueue = null;
+        if (crashes)
+            follower.Restart();
+        else
+            background.Dequeue()();
+
+        _cluster.Complete(_cluster.Leader.Put("after", "v"));
+        _cluster.TickUntil(HasMember3CaughtUp);
+        _cluster.AssertSameState();
+    }
+
+    [Fact]
     public void The_log_keeps_the_entries_that_an_active_follower_needs()
     {
         _cluster.Network.Drops = message => message.To == _cluster[3].Id && message.Kind == MessageKind.AppendRequest;

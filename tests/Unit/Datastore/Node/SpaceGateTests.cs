@@ -2,7 +2,6 @@
 
 using Google.Protobuf;
 using Raft.KeyValue;
-using Raft.Node.Ports;
 using Raft.Node.Tests.Fakes;
 using Raft.Protocol.V1;
 
@@ -107,10 +106,5 @@ public sealed class SpaceGateTests
         foreach (var member in cluster.Running)
             member.Node.ReportSpace(new(room, member.Node.Store.WrittenBytes));
         cluster.Tick(4);
-    }
-
-    private sealed class Caller : ICaller
-    {
-        public bool HasLeft { get; set; }
     }
 }

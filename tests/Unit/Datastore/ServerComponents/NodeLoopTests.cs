@@ -51,6 +51,37 @@ public sealed class NodeLoopTests
         }
     }
 
+    [Fact]
+    public async Task A_caller_gets_its_thread_back_while_the_disk_is_stalled()
+    {
+        for (var round = 0; round < 5; round++)
+        {
+            var (disk, recovery) = (new InMemoryDisk(), new TaskCompletionSource());
+            SegmentedLog.Create(disk, Options, Identity);
+            using var log = WriteAheadLog.Open(disk, Options, Identity).Log;
+            using var loop = new NodeLoop(tick: TimeSpan.FromMilliseconds(5), log);
+            var member = new TestCluster(members: 1)[1];
+            var recovered = member.Crash();
+            var node = new Node.Node(
+                new() { Consensus = new() { Id = member.Id, Random = _ => 0 }, NewMemberId = () => 4, UnixTimeMs = () => 0 },
+                new NodePorts(log, member.State, member, member, loop.Wake, loop.RunInBackground, _ => { }), recovered);
+            loop.Start(node);
+            var put = new Protocol.V1.Command { Put = new() { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") } };
+            try
+            {
+                await Until.TrueAsync("a put succeeds", async () => await Record.ExceptionAsync(() => node.ProposeAsync(put.Clone())) is null);
+                disk.OnSync = recovery.Task.Wait;
+
+                await Assert.ThrowsAsync<RequestRejectedException>(
+                    () => Task.Run(() => node.ProposeAsync(put)).WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
+            }
+            finally
+            {
+                recovery.SetResult();
+            }
+        }
+    }
+
     /// <summary>Like a connection, delivers a response only after the previous delivery has returned.</summary>
     private sealed class HealthyFollowers : IPeers
     {

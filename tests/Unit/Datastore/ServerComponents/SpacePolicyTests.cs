@@ -26,6 +26,11 @@ public sealed class SpacePolicyTests
         ["much garbage beyond the quota"] = (After(Store(1_120, 990), age: 60, duration: 60), RewriteReason.Garbage, false),
         ["garbage up to twice the quota"] = (Store(2_000, 500), RewriteReason.Garbage, false),
         ["garbage beyond twice the quota"] = (Store(2_001, 500), RewriteReason.Garbage, true),
+        ["the same, from a replay"] = (Store(2_001, 500) with { WasCatchingUp = true }, RewriteReason.Garbage, false),
+        ["a replay beyond the quota"] = (Store(1_500, 1_500) with { IsBehind = true }, RewriteReason.None, false),
+        ["the same, until its history is removed"] = (
+            Store(1_500, 1_500) with { WasCatchingUp = true, HasCompactionWork = true }, RewriteReason.None, false),
+        ["the same, if nothing is left to remove"] = (Store(1_500, 1_500) with { WasCatchingUp = true }, RewriteReason.None, true),
         ["too much data, and garbage"] = (Store(1_300, 1_100), RewriteReason.Garbage, true),
         ["more garbage than data"] = (Store(260, 130), RewriteReason.Garbage, false),
         ["less garbage than data"] = (Store(500, 300), RewriteReason.None, false),
@@ -78,7 +83,7 @@ public sealed class SpacePolicyTests
     public void Decides_on_the_room_the_files_and_the_log(
         string rule, long store, long free, long spare, bool wasTight, long room, bool isTight, long useful, long held)
     {
-        var (report, fit, _, _) = SpacePolicy.Decide(Store(store, store, free: free) with
+        var (report, fit, _, _, _) = SpacePolicy.Decide(Store(store, store, free: free) with
         {
             SpareLogBytes = spare * MiB,
             UsesSmallFiles = wasTight,
@@ -94,7 +99,7 @@ public sealed class SpacePolicyTests
     [Fact]
     public void Compression_adds_no_room_and_keeps_the_spare_log_within_the_size_of_the_files()
     {
-        var (report, fit, _, _) = SpacePolicy.Decide(
+        var (report, fit, _, _, _) = SpacePolicy.Decide(
             Store(3_000, 3_000, free: 2_100) with { SavedBytes = 2_400 * MiB, UnflushedBytes = 10 * MiB });
 
         Assert.Equal((2_026, 600, null), (report.RoomBytes / MiB, report.SpareLogBytes / MiB, fit.FileBytes));

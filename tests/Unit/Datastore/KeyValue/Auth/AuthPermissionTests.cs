@@ -135,6 +135,39 @@ public sealed class AuthPermissionTests
     }
 
     [Fact]
+    public void A_caller_with_a_password_stamp_is_affected_only_by_its_own_password_and_permissions()
+    {
+        _fixture.Do(new AuthUserAddRequest { Name = "alice", HashedPassword = "AAAA" });
+        _fixture.Do(new AuthUserGrantRoleRequest { User = "alice", Role = "writer" });
+        var (login, certificate) = (_fixture.As("alice"), _fixture.As("alice"));
+        (login.PasswordStamp, certificate.PasswordStamp) = (_fixture.Auth.FindPasswordStamp("alice")!.Value, 0);
+        var grant = new Command { GrantToken = new() { User = "alice", AuthRevision = 1, PasswordStamp = login.PasswordStamp } };
+
+        _fixture.AddUser("new", "writer");
+        Assert.Equal((null, null, null), Try());
+
+        _fixture.Do(new AuthUserChangePasswordRequest { Name = "alice", HashedPassword = "BBBB" });
+        Assert.Equal((AuthError.OldRevision, null, AuthError.OldRevision), Try());
+
+        _fixture.Do(new AuthUserGrantRoleRequest { User = "alice", Role = "root" });
+        Assert.Equal((AuthError.OldRevision, null), (_fixture.Auth.CheckRoot(login), _fixture.Auth.CheckRoot(certificate)));
+
+        _fixture.Do(new AuthUserRevokeRoleRequest { Name = "alice", Role = "root" });
+        _fixture.Do(new AuthUserRevokeRoleRequest { Name = "alice", Role = "writer" });
+        Assert.Equal(AuthError.PermissionDenied, _fixture.Send(certificate, Put("w1")).Error);
+
+        (StoreError?, StoreError?, StoreError?) Try() =>
+            (_fixture.Send(login, Put("w1")).Error, _fixture.Send(certificate, Put("w1")).Error, _fixture.Store.Apply(grant).Error);
+    }
+
+    [Fact]
+    public void A_password_stamp_needs_cluster_version_7()
+    {
+        Assert.Equal(7u, Protocol.ClusterVersion.RequiredBy(new() { Put = Put("a"), Identity = new() { PasswordStamp = 0 } }));
+        Assert.Equal(7u, Protocol.ClusterVersion.RequiredBy(new() { GrantToken = new() { PasswordStamp = 1 } }));
+    }
+
+    [Fact]
     public void A_view_enforces_the_permissions_in_effect_when_it_was_opened()
     {
         _fixture.Do(Put("r1"));

@@ -74,10 +74,10 @@ internal sealed class MemoryState : IStateStore
 
     public IStateSnapshot TakeSnapshot() => new Snapshot(_current.Clone());
 
-    public void Install(IReceivedSnapshot snapshot)
+    public Action SwitchTo(IReceivedSnapshot snapshot)
     {
         _current.ReplaceWith(((Snapshot)snapshot).Content);
-        _durable.ReplaceWith(_current);
+        return () => _durable.ReplaceWith(_current);
     }
 
     /// <summary>Returns the contents of the given keyspaces as text. The first byte of a key is its keyspace.</summary>

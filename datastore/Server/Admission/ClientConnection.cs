@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net;
+using Raft.Server.Accounting;
+
+namespace Raft.Server.Admission;
+
+/// <summary>
+/// A connection's entry in the <see cref="CallerAccounts"/>, stored as a connection feature. The connection counts for its address until
+/// its first user is known. A proxy can carry the streams of several users, so each of them gets a holder. Thread-safe.
+/// </summary>
+internal sealed class ClientConnection : IDisposable
+{
+    private readonly Lock _lock = new();
+    private readonly CallerAccounts _accounts;
+    private readonly Holder _anonymous;
+    private readonly int _bytes;
+    private Dictionary<string, Holder>? _users;
+    private volatile Holder _owner;
+    private bool _isClosed;
+
+    private ClientConnection(CallerAccounts accounts, Holder anonymous, int bytes)
+    {
+        (_accounts, _anonymous, _owner, _bytes) = (accounts, anonymous, anonymous, bytes);
+        Charge(1);
+    }
+
+    /// <summary>The holder of the connection itself, and of its short calls.</summary>
+    public Holder Owner => _owner;
+
+    /// <summary>Returns null if the connection is refused.</summary>
+    /// <param name="bytes">The memory that the connection needs.</param>
+    public static ClientConnection? TryOpen(CallerAccounts accounts, EndPoint? remote, int bytes)
+    {
+        var holder = accounts.Open(user: null, CallRecord.NameOf((remote as IPEndPoint)?.Address));
+        if (accounts.MayConnect(holder))
+        {
+            return new(accounts, holder, bytes);
+        }
+
+        accounts.Close(holder);
+        return null;
+    }
+
+    /// <summary>Returns the holder of a call, or null if the call has no client connection.</summary>
+    public static Holder? FindHolder(HttpContext context) =>
+        context.Features.Get<Holder>() ?? context.Features.Get<ClientConnection>()?.Owner;
+
+    /// <summary>Returns the holder for a user's calls, or null if this is the first user, and must not have another connection.</summary>
+    public Holder? Identify(string user)
+    {
+        lock (_lock)
+        {
+            if (_isClosed)
+            {
+                return null;
+            }
+
+            var holder = (_users ??= []).GetValueOrDefault(user) ?? (_users[user] = _accounts.Open(user, _anonymous.Address!));
+            if (_owner == _anonymous)
+            {
+                if (!_accounts.MayConnect(holder))
+                {
+                    return null;
+                }
+
+                Charge(-1);
+                _owner = holder;
+                Charge(1);
+            }
+
+            return holder;
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+            Charge(-1);
+            foreach (var holder in (_users?.Values ?? Enumerable.Empty<Holder>()).Append(_anonymous))
+            {
+                _accounts.Close(holder);
+            }
+        }
+    }
+
+    private void Charge(int sign)
+    {
+        _owner.Add(Resource.Connections, sign);
+        _owner.Add(Resource.Bytes, sign * _bytes);
+    }
+}

@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Node.Ports;
+
+namespace Raft.Node.Tests.Fakes;
+
+internal sealed class Caller : ICaller
+{
+    public bool HasLeft { get; set; }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Raft.Server.Admission;
+using Raft.Server.Options;
+
+namespace Raft.ServerComponents.Tests;
+
+public sealed class CallerAccountsTests
+{
+    private readonly CallerAccounts _accounts = new(
+        new ServerOptions { Memory = new(256L << 20) }, connectionsMax: 100_000, static () => 0, TimeProvider.System,
+        NullLogger<CallerAccounts>.Instance);
+
+    [Fact]
+    public void A_connection_leaves_streams_to_its_address_which_leaves_some_to_its_user_who_leaves_some_to_others()
+    {
+        Assert.Equal(2_520, FillWithStreams(_accounts.Open("a", "1")));
+        foreach (var (user, address) in new[] { ("a", "1"), ("a", "2"), ("b", "1") })
+            Assert.InRange(FillWithStreams(_accounts.Open(user, address)), 50, 200);
+    }
+
+    [Fact]
+    public void Many_leaking_callers_leave_room_for_a_small_one_and_for_their_own_short_calls()
+    {
+        var leaking = Enumerable.Range(0, 20).Select(number => _accounts.Open(user: null, $"{number}")).ToList();
+        for (var round = 0; round < 200; round++)
+            leaking.ForEach(holder => TryStartStream(holder));
+
+        Assert.True(TryStartStream(_accounts.Open(user: null, "other")));
+        Assert.All(leaking, holder => Assert.True(_accounts.MayStartShortCall(holder)));
+    }
+
+    [Fact]
+    public void Leaked_connections_of_a_user_keep_out_no_other_user_at_the_same_address()
+    {
+        var open = new List<ClientConnection> { Connect()! };
+        while (open[^1].Identify("careless") is not null)
+            open.Add(Connect()!);
+        open.Add(Connect()!);
+
+        Assert.True(TryStartStream(open[^1].Identify("other")!));
+        var top = _accounts.Read()[0];
+        Assert.Equal(("careless", "127.0.0.1", open.Count - 2L), (top.User, top.Address, top.Connections));
+        Assert.InRange(open.Count * (long)MemoryLimits.TlsConnectionBytes, 60 << 20, 77 << 20);
+        open.ForEach(static connection => connection.Dispose());
+        Assert.Empty(_accounts.Read());
+    }
+
+    [Fact]
+    public void Leaked_connections_leave_streams_to_the_other_clients_at_their_address()
+    {
+        var first = Connect()!;
+        while (Connect() is not null)
+        {
+        }
+
+        Assert.InRange(FillWithStreams(first.Owner), 100, 500);
+    }
+
+    [Fact]
+    public async Task A_stream_that_has_stopped_reading_is_ended_only_when_another_call_needs_its_memory()
+    {
+        var (time, stalled) = (new FakeTimeProvider(), new AbortableCall());
+        var budget = new ResponseBudget(time, bytesMax: 1 << 20);
+        var held = await budget.ReserveMessageAsync(stalled.Context, 1 << 20);
+        var sending = budget.AwaitSendAsync(stalled.Aborted.Task, stalled.Context, 1 << 20);
+        time.Advance(TimeSpan.FromHours(1));
+        Assert.False(sending.IsCompleted);
+
+        var waiting = budget.ReserveMessageAsync(new DefaultHttpContext(), 1 << 19).AsTask();
+        await sending;
+        held.Dispose();
+
+        Assert.Equal(1 << 19, (await waiting).Bytes);
+    }
+
+    private ClientConnection? Connect() =>
+        ClientConnection.TryOpen(_accounts, new IPEndPoint(IPAddress.Loopback, 1), MemoryLimits.TlsConnectionBytes);
+
+    private int FillWithStreams(Holder holder) => Enumerable.Repeat(holder, int.MaxValue).TakeWhile(TryStartStream).Count();
+
+    private bool TryStartStream(Holder holder)
+    {
+        var isAdmitted = _accounts.MayStartStream(holder);
+        new CallLimiter.Place(holder, isStream: true).Charge(isAdmitted ? 1 : 0);
+        return isAdmitted;
+    }
+
+    private sealed class AbortableCall : IHttpRequestLifetimeFeature
+    {
+        public AbortableCall() => Context.Features.Set<IHttpRequestLifetimeFeature>(this);
+
+        public DefaultHttpContext Context { get; } = new();
+
+        public TaskCompletionSource Aborted { get; } = new();
+
+        public CancellationToken RequestAborted { get; set; }
+
+        public void Abort() => Aborted.SetResult();
+    }
+}
