@@ -114,11 +114,13 @@ images: ## build the three images with the tag TAG, and push them if RAFT_REGIST
 charts: ## package both charts with the version VERSION, and push them if CHART_REGISTRY is set
 	@charts/package.sh $(or $(VERSION),0.0.0-$(TAG))
 
-package: ## build the server archive, the .NET tool and the charts, with checksums (VERSION=1.2.3; RAFT_REGISTRY as for `make images`)
+package: ## build the archive, the .NET tools and the charts, with checksums (VERSION=1.2.3; RAFT_REGISTRY as for `make images`)
 	@operator/deploy/package.sh $(VERSION)
 
 test-packages: ## build the packages, install each of them, and try the signatures
 	@tests/EndToEnd/packages.sh
+	@tests/EndToEnd/plain-machines.sh
+	@tests/EndToEnd/agent-tool.sh
 	@tests/EndToEnd/signatures.sh
 
 crds: ## generate crds/ from the types in operator/Api

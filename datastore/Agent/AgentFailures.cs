@@ -4,6 +4,7 @@ using Grpc.Core;
 using Raft.Agent.Stores;
 using Raft.AgentApi;
 using Raft.Backup;
+using Raft.Client;
 
 namespace Raft.Agent;
 
@@ -17,6 +18,8 @@ internal static class AgentFailures
         AgentException agent => new(agent.Reason, error.Message) { ReachableIndex = (long?)agent.ReachableIndex },
         ObjectStoreException store => new(GetReason(store.Reason), error.Message),
         SnapshotException snapshot => new(GetReason(snapshot.Problem), error.Message),
+        RpcException rpc when rpc.DescribeConnection() is { } cause =>
+            new(GetReason(rpc.StatusCode), $"A request to a member failed with {rpc.StatusCode}: {cause}."),
         RpcException { Status.Detail: "" } rpc =>
             new(GetReason(rpc.StatusCode), $"A request to a member failed with {rpc.StatusCode}; the member may have stopped."),
         RpcException rpc => new(GetReason(rpc.StatusCode), $"A request to a member failed with {rpc.StatusCode}: {rpc.Status.Detail}"),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Runtime.InteropServices;
+using Raft.Agent.Commands;
 using Raft.AgentApi;
 
 namespace Raft.Agent;
@@ -15,29 +16,13 @@ internal static class Program
             return 0;
         }
 
-        if (ReadTask(arguments) is not { } task)
-            return AgentExitCodes.InvalidTask;
-
-        using var logging = LoggerFactory.Create(builder => builder.AddSimpleConsole(
-            line => (line.SingleLine, line.UseUtcTimestamp, line.TimestampFormat) = (true, true, "yyyy-MM-ddTHH:mm:ss.fffZ ")));
         using var stopping = new CancellationTokenSource();
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
 
-        var logger = logging.CreateLogger("Raft.Agent");
-        var runner = new TaskRunner(logger);
-        await using var endpoint = task.StatusUrl is { } url ? await StatusEndpoint.StartAsync(url, () => runner.Status) : null;
-        var result = await runner.RunAsync(task, stopping.Token);
-        try
-        {
-            await File.WriteAllTextAsync(task.ResultPath, AgentProtocol.Encode(result));
-            return result.Failure?.ExitCode ?? 0;
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            logger.LogError("Failed to write the result: {Error}", error.Message);
-            return AgentExitCodes.TemporaryFailure;
-        }
+        return arguments.Length == 0 && Environment.GetEnvironmentVariable(AgentProtocol.TaskVariable) is { } json
+            ? await RunTaskAsync(json, stopping.Token)
+            : await AgentCommand.RunAsync(arguments, Environment.GetEnvironmentVariable, Console.Out, Console.Error, stopping.Token);
 
         void Stop(PosixSignalContext signal)
         {
@@ -46,14 +31,32 @@ internal static class Program
         }
     }
 
-    private static AgentTask? ReadTask(string[] arguments)
+    /// <summary>Runs a task of the operator.</summary>
+    private static async Task<int> RunTaskAsync(string json, CancellationToken stopping)
     {
-        if (arguments.Length > 0 || Environment.GetEnvironmentVariable(AgentProtocol.TaskVariable) is not { } json)
-        {
-            Console.Error.WriteLine($"The agent runs the task in {AgentProtocol.TaskVariable}. Its only option is --version.");
-            return null;
-        }
+        if (ReadTask(json) is not { } task)
+            return AgentExitCodes.InvalidTask;
 
+        using var logging = LoggerFactory.Create(builder => builder.AddSimpleConsole(
+            line => (line.SingleLine, line.UseUtcTimestamp, line.TimestampFormat) = (true, true, "yyyy-MM-ddTHH:mm:ss.fffZ ")));
+        var logger = logging.CreateLogger("Raft.Agent");
+        var runner = new TaskRunner(logger);
+        await using var endpoint = task.StatusUrl is { } url ? await StatusEndpoint.StartAsync(url, () => runner.Status) : null;
+        var result = await runner.RunAsync(task, stopping);
+        try
+        {
+            await File.WriteAllTextAsync(task.ResultPath, AgentProtocol.Encode(result), CancellationToken.None);
+            return result.Failure?.ExitCode ?? 0;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            logger.LogError("Failed to write the result: {Error}", error.Message);
+            return AgentExitCodes.TemporaryFailure;
+        }
+    }
+
+    private static AgentTask? ReadTask(string json)
+    {
         try
         {
             return AgentProtocol.DecodeTask(json);

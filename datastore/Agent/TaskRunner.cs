@@ -25,6 +25,9 @@ internal sealed class TaskRunner(ILogger logger)
 
     public AgentStatus Status => _status;
 
+    /// <inheritdoc cref="BackupRepository.OnTransfer"/>
+    public Action<long, long> OnTransfer { get; init; } = static (_, _) => { };
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     public BackupSafeguards Safeguards { get; init; } = new();
@@ -59,7 +62,8 @@ internal sealed class TaskRunner(ILogger logger)
         }
     }
 
-    private async Task<AgentResult> DispatchAsync(AgentTask task, CancellationToken cancellationToken)
+    /// <summary>Runs a task, and leaves its exceptions to the caller.</summary>
+    public async Task<AgentResult> DispatchAsync(AgentTask task, CancellationToken cancellationToken)
     {
         switch (task)
         {
@@ -122,8 +126,8 @@ internal sealed class TaskRunner(ILogger logger)
         }
     }
 
-    private BackupRepository Open(StoreSettings settings, StoreLimits? limits = null) =>
-        new(CreateStore(settings, logger, limits), settings.Encryption);
+    public BackupRepository Open(StoreSettings settings, StoreLimits? limits = null) =>
+        new(CreateStore(settings, logger, limits), settings.Encryption) { OnTransfer = OnTransfer };
 
     /// <summary>A rollback that fails can have written some of its keys.</summary>
     private AgentResult Fail(AgentFailure failure) => new() { Failure = failure, Rollback = _status.Rollback };

@@ -74,6 +74,9 @@ public sealed record RestoreTask(
 {
     /// <summary>The operator's user, which gets the root role if the restored data enables authentication.</summary>
     public string? RootUser { get; init; }
+
+    /// <summary>If set, the restore creates this snapshot file instead, and ignores the member and the IDs.</summary>
+    public string? SnapshotFile { get; init; }
 }
 
 /// <summary>Archives the log until the process is stopped. Retries after all failures and reports them in its status.</summary>

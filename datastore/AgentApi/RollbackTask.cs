@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json.Serialization;
+
 namespace Raft.AgentApi;
 
 /// <summary>
 /// Returns the keys under a prefix to an earlier state, with ordinary writes to the running cluster. The task can run any number of times,
 /// because it leaves alone each key that has changed after <see cref="RequestedRevision"/>.
 /// </summary>
-/// <param name="Members">Client ports of the cluster. The agent uses the first one.</param>
+/// <param name="Members">Client ports of the cluster. After a failure, the agent uses the next one.</param>
 /// <param name="Target">A time or a revision.</param>
 public sealed record RollbackTask(
     ClusterLocation Cluster, MemberAccess Members, string Prefix, RecoveryPoint Target, string ScratchDirectory) : AgentTask
@@ -22,6 +24,10 @@ public sealed record RollbackTask(
 
     /// <summary>Whether an archiver is writing to <see cref="Store"/>, so that the newest writes are worth waiting for.</summary>
     public bool IsArchiving { get; init; }
+
+    /// <summary>The command that errors recommend for finding a target.</summary>
+    [JsonIgnore]
+    public string HistoryCommand { get; init; } = "kubectl raft history";
 
     /// <summary>If set, a preview waits for one client to fetch the values of the listed keys.</summary>
     public ValueReader? Values { get; init; }

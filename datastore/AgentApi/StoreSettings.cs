@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text.Json.Serialization;
+
 namespace Raft.AgentApi;
 
 /// <summary>The location of an object store and the files that give access to it. Exactly one of the four stores must be set.</summary>
@@ -18,6 +20,10 @@ public sealed record StoreSettings
 
     /// <summary>The mount path of a Secret with the keys in <see cref="StoreSecretKeys"/>. Null selects the pod's cloud identity.</summary>
     public string? CredentialsDirectory { get; init; }
+
+    /// <summary>Replaces <see cref="CredentialsDirectory"/> with a lookup of the same keys, such as in the environment.</summary>
+    [JsonIgnore]
+    public Func<string, string?>? FindCredential { get; init; }
 
     /// <summary>A PEM file with the certificate authorities of the store. Null selects the system's root certificates.</summary>
     public string? CaFile { get; init; }

@@ -145,6 +145,21 @@ public sealed class RestoredState : IDisposable
         Dispose();
     }
 
+    /// <summary>Writes the store as a snapshot from which the members of a new cluster can be restored, and closes it.</summary>
+    /// <returns>The revision of the snapshot.</returns>
+    public async Task<long> ExportAsync(Stream destination, long revisionBump, CancellationToken cancellationToken)
+    {
+        var revision = await InitialState.RestoreAsync(_store, members: [], revisionBump).ConfigureAwait(false);
+        using (var snapshot = _store.TakeSnapshot())
+        {
+            await SnapshotWriter.WriteAsync(snapshot, (chunk, _) => destination.WriteAsync(chunk, cancellationToken).AsTask())
+                .ConfigureAwait(false);
+        }
+
+        Dispose();
+        return revision;
+    }
+
     public void Dispose()
     {
         _timedReplay?.Dispose();

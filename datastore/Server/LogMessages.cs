@@ -190,7 +190,8 @@ internal static partial class LogMessages
 
     [LoggerMessage(
         109, LogLevel.Warning,
-        "Refusing further {Things} of {Caller}. The largest holders are: {Largest}. Find the program that leaks them, or add memory")]
+        "Refusing further {Things} of {Caller}. The largest holders are: {Largest}. Find the program that leaks them, or give this member "
+        + "more memory or file descriptors")]
     public static partial void RefusingCaller(this ILogger logger, string things, string caller, string largest);
 
     [LoggerMessage(100, LogLevel.Warning, "{Notice}")]

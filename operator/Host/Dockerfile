@@ -18,6 +18,7 @@ RUN mkdir -p /image/usr/share && cp -R /usr/share/zoneinfo /image/usr/share
 ARG UseKubeOpsPackage=true
 RUN dotnet restore operator/Host -p:ForImage=true -p:UseKubeOpsPackage=${UseKubeOpsPackage}
 COPY datastore/AgentApi/ datastore/AgentApi/
+COPY datastore/Client/ datastore/Client/
 COPY datastore/Consensus/ datastore/Consensus/
 COPY datastore/Metrics/ datastore/Metrics/
 COPY datastore/Protocol/ datastore/Protocol/

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Builds the packages and their checksums in artifacts/packages: the server for this machine's architecture, the kubectl plugin, the .NET
-# tools and the charts.
+# Builds the packages and their checksums in artifacts/packages: the server and the agent for this machine's architecture, the kubectl
+# plugin, the .NET tools and the charts.
 #   package.sh [VERSION]   default: the version in Directory.Build.props
 #   PLUGIN_PLATFORMS       the platforms of the plugin, such as 'linux/amd64 darwin/arm64'; default: this machine
 # The charts name the images that `make images TAG=VERSION` builds with the same RAFT_REGISTRY.
@@ -33,10 +33,14 @@ cp artifacts/charts/*.tgz "$packages"
 
 with_progress 'compiling the server' dotnet publish datastore/Server -c Release -p:ForImage=true --output "$work/$name" --nologo -v quiet
 ln -s Raft.Server "$work/$name/raft-server"
-cp LICENSE NOTICE docs/examples/raft.service "$work/$name"
+with_progress 'compiling the agent' dotnet publish datastore/Agent -c Release -p:ForImage=true --output "$work/$name/agent" --nologo -v quiet
+ln -s agent/Raft.Agent "$work/$name/raft-agent"
+cp LICENSE NOTICE docs/examples/*.service docs/examples/*.timer "$work/$name"
 tar -C "$work" --owner=0 --group=0 --mode=u+w,go-w,a+rX --sort=name -czf "$packages/$name.tar.gz" "$name"
 
 with_progress 'packing the .NET tool' dotnet pack datastore/Server -c Release -p:ForTool=true --output "$packages" --nologo -v quiet
+
+with_progress 'packing the agent' dotnet pack datastore/Agent -c Release -p:ForTool=true --output "$packages" --nologo -v quiet
 
 with_progress 'packing the plugin' dotnet pack operator/Plugin -c Release -p:ForTool=true --output "$packages" --nologo -v quiet
 

@@ -4,6 +4,7 @@ using Grpc.Core;
 using Raft.Agent.Layout;
 using Raft.Agent.Members;
 using Raft.AgentApi;
+using Raft.Client;
 using Raft.Protocol.V1;
 
 namespace Raft.Agent.Backups;
@@ -15,19 +16,28 @@ internal sealed class FullBackup(BackupTask task, BackupRepository repository, T
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>A member sends two snapshots at a time, and the timers of three machines can fire together.</summary>
+    private static readonly TimeSpan BusyTimeout = TimeSpan.FromMinutes(30);
+
     private readonly BackupFolder _folder = new(repository, task.Backup);
     private readonly ArchiveSources _members = new(task.Members, task.Backup.Cluster, logger);
 
     public async Task<BackupResult> RunAsync(CancellationToken cancellationToken)
     {
         var manifest = await _folder.FindManifestAsync(cancellationToken);
+        var (started, refusals) = (time.GetTimestamp(), 0);
         for (var attempt = 0; manifest is null; attempt++)
         {
             try
             {
                 manifest = await _folder.PublishAsync(await UploadAsync(attempt, cancellationToken), cancellationToken);
             }
-            catch (Exception error) when (error.IsMemberFailure() && attempt + 1 < AttemptsPerMember * _members.Count)
+            catch (RpcException error) when (error.IsBusy() && time.GetElapsedTime(started) < BusyTimeout)
+            {
+                refusals++;
+                await Task.Delay(RetryDelay, cancellationToken);
+            }
+            catch (Exception error) when (error.IsMemberFailure() && attempt - refusals + 1 < AttemptsPerMember * _members.Count)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 logger.LogWarning(
@@ -90,7 +100,7 @@ internal sealed class FullBackup(BackupTask task, BackupRepository repository, T
             {
                 if (part.Hashes is not null)
                     hashes.Add(ReportedHashes.From(description.MemberName, part.Hashes));
-                bytes += part.Chunk.Length;
+                repository.OnTransfer(bytes += part.Chunk.Length, description.SizeBytes);
                 yield return part.Chunk.Memory;
             }
 

@@ -38,7 +38,7 @@ internal sealed class BackupFolder(BackupRepository repository, BackupLocation l
 
     /// <summary>Returns the snapshot. If the data does not match the manifest, the stream throws instead of reporting EOF.</summary>
     public async Task<Stream> OpenSnapshotAsync(BackupData data, CancellationToken cancellationToken) =>
-        new CheckedSnapshotStream(await repository.OpenAsync(GetName(data), cancellationToken), GetName(data), data);
+        new CheckedSnapshotStream(await repository.OpenAsync(GetName(data), cancellationToken), GetName(data), data, repository.OnTransfer);
 
     /// <summary>Compresses, encrypts and uploads a snapshot. The name is random, so concurrent attempts never share an object.</summary>
     public async Task<BackupData> UploadAsync(IAsyncEnumerable<ReadOnlyMemory<byte>> snapshot, CancellationToken cancellationToken)

@@ -13,6 +13,9 @@ internal sealed class BackupRepository(IObjectStore store, EncryptionSettings? e
 
     public IObjectStore Store => store;
 
+    /// <summary>Gets the bytes of a snapshot that have been transferred so far, and its size.</summary>
+    public Action<long, long> OnTransfer { get; init; } = static (_, _) => { };
+
     public bool IsEncrypted => encryption is not null;
 
     public KeyRing Keys => _keys;

@@ -7,7 +7,8 @@ using ZstdSharp;
 namespace Raft.Agent.Layout;
 
 /// <summary>Decompresses a data object, and compares the result with the size and the checksum in the manifest.</summary>
-internal sealed class CheckedSnapshotStream(Stream compressed, string name, BackupData expected) : SequentialStream
+internal sealed class CheckedSnapshotStream(Stream compressed, string name, BackupData expected, Action<long, long> onRead)
+    : SequentialStream
 {
     private readonly DecompressionStream _snapshot = new(compressed, leaveOpen: false);
     private readonly IncrementalHash _checksum = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -31,7 +32,7 @@ internal sealed class CheckedSnapshotStream(Stream compressed, string name, Back
         }
 
         _checksum.AppendData(buffer.Span[..read]);
-        _bytes += read;
+        onRead(_bytes += read, expected.Bytes);
         if (_bytes > expected.Bytes || (read == 0 && Convert.ToHexStringLower(_checksum.GetCurrentHash()) != expected.Sha256))
             throw ObjectFormat.Damaged(name, "its size or checksum differs from the manifest");
         return read;

@@ -17,7 +17,7 @@ internal sealed class ArchiveSources(MemberAccess access, ClusterLocation cluste
     /// <summary>Returns the member for an attempt. Consecutive attempts rotate through the members.</summary>
     public AgentEndpoint this[int attempt] => access.Endpoints[attempt % Count];
 
-    public GrpcChannel Connect(int attempt) => MemberChannel.Create(this[attempt], access.TlsDirectory);
+    public GrpcChannel Connect(int attempt) => access.Open(this[attempt]);
 
     /// <summary>Rejects a member of another cluster. After a recovery, the same address serves a new cluster ID.</summary>
     public void CheckClusterId(ulong clusterId)

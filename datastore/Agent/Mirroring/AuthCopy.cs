@@ -2,7 +2,7 @@
 
 using System.Security.Cryptography;
 using Grpc.Core;
-using Raft.KeyValue.Auth;
+using Raft.Client;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Agent.Mirroring;
@@ -18,9 +18,9 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
     {
         try
         {
-            foreach (var role in (await source.Auth.RoleListAsync(new(), await source.GetOptionsAsync())).Roles)
+            foreach (var role in (await source.Auth.RoleListAsync(new(), source.Options)).Roles)
                 await CopyRoleAsync(role);
-            foreach (var user in (await source.Auth.UserListAsync(new(), await source.GetOptionsAsync())).Users)
+            foreach (var user in (await source.Auth.UserListAsync(new(), source.Options)).Users)
                 await CopyUserAsync(user);
             return true;
         }
@@ -35,7 +35,7 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
     {
         try
         {
-            var options = await target.GetOptionsAsync();
+            var options = target.Options;
             var status = await target.Auth.AuthStatusAsync(new(), options);
             return status.Enabled ? null : (await target.Auth.UserListAsync(new(), options)).Users;
         }
@@ -47,13 +47,13 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
 
     private async Task CopyRoleAsync(string role)
     {
-        await IgnoreExistingAsync(target.Auth.RoleAddAsync(new() { Name = role }, await target.GetOptionsAsync()));
-        foreach (var permission in (await source.Auth.RoleGetAsync(new() { Role = role }, await source.GetOptionsAsync())).Perm)
+        await IgnoreExistingAsync(target.Auth.RoleAddAsync(new() { Name = role }, target.Options));
+        foreach (var permission in (await source.Auth.RoleGetAsync(new() { Role = role }, source.Options)).Perm)
         {
             // Some etcd versions use the empty key as the start of the entire keyspace, but RoleGrantPermission rejects an empty key.
             if (permission.Key.IsEmpty)
                 permission.Key = MirroredRange.All.Start;
-            await target.Auth.RoleGrantPermissionAsync(new() { Name = role, Perm = permission }, await target.GetOptionsAsync());
+            await target.Auth.RoleGrantPermissionAsync(new() { Name = role, Perm = permission }, target.Options);
         }
     }
 
@@ -61,9 +61,9 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
     {
         // A user that is created without a password can never be given one, so set a random password.
         var request = new AuthUserAddRequest { Name = user, Password = RandomNumberGenerator.GetHexString(64) };
-        await IgnoreExistingAsync(target.Auth.UserAddAsync(request, await target.GetOptionsAsync()));
-        foreach (var role in (await source.Auth.UserGetAsync(new() { Name = user }, await source.GetOptionsAsync())).Roles)
-            await target.Auth.UserGrantRoleAsync(new() { User = user, Role = role }, await target.GetOptionsAsync());
+        await IgnoreExistingAsync(target.Auth.UserAddAsync(request, target.Options));
+        foreach (var role in (await source.Auth.UserGetAsync(new() { Name = user }, source.Options)).Roles)
+            await target.Auth.UserGrantRoleAsync(new() { User = user, Role = role }, target.Options);
     }
 
     private static async Task IgnoreExistingAsync<T>(AsyncUnaryCall<T> add)
@@ -72,8 +72,7 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
         {
             await add;
         }
-        catch (RpcException error) when (
-            error.Status.Detail == AuthError.UserExists.Message || error.Status.Detail == AuthError.RoleExists.Message)
+        catch (RpcException error) when (error.IsNameTaken())
         {
             // An interrupted cutover or an administrator has already created the user or role.
         }

@@ -24,7 +24,7 @@ internal sealed class ChangeFollower(MirrorConnection source, MirroredRange rang
     /// </summary>
     public async Task<bool> FollowAsync(long until, CancellationToken cancellationToken)
     {
-        var token = (await source.GetOptionsAsync()).Headers;
+        var token = source.Options.Headers;
         using var watch = new Watch.WatchClient(source.Invoker).Watch(token, cancellationToken: cancellationToken);
 
         // Start at the last applied revision rather than the next one. Older versions of etcd omit the deletions in a watch's first

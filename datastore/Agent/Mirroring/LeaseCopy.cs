@@ -28,7 +28,7 @@ internal sealed class LeaseCopy(MirrorConnection source, MirrorConnection target
 
     public async Task AddLeasesWithoutKeysAsync()
     {
-        foreach (var lease in (await source.Leases.LeaseLeasesAsync(new(), await source.GetOptionsAsync())).Leases)
+        foreach (var lease in (await source.Leases.LeaseLeasesAsync(new(), source.Options)).Leases)
             _keys.TryAdd(lease.ID, []);
     }
 
@@ -38,7 +38,7 @@ internal sealed class LeaseCopy(MirrorConnection source, MirrorConnection target
         var deleted = 0;
         foreach (var ids in _keys.Keys.Chunk(ConcurrentLeases))
         {
-            var (sourceOptions, targetOptions) = (await source.GetOptionsAsync(), await target.GetOptionsAsync());
+            var (sourceOptions, targetOptions) = (source.Options, target.Options);
             var granted = await Task.WhenAll(ids.Select(id => TryGrantAsync(id, sourceOptions, targetOptions)));
             foreach (var (id, isGranted) in ids.Zip(granted))
             {

@@ -26,11 +26,11 @@ internal sealed class Mirror(MirrorTask task, Action<AgentStatus> report, ILogge
             var (source, target) = (task.Source.Endpoints.Shuffle().First(), task.Target.Endpoints.Shuffle().First());
             try
             {
-                using var sourceChannel = MemberChannel.Create(source, task.Source.TlsDirectory);
-                using var targetChannel = MemberChannel.Create(target, task.Target.TlsDirectory);
+                using var sourceChannel = task.Source.Open(source, task.SourceUserDirectory);
+                using var targetChannel = task.Target.Open(target);
                 var attempt = new MirrorAttempt(
-                    task, new(sourceChannel.CreateCallInvoker(), task.SourceUserDirectory, cancellationToken),
-                    new(targetChannel.CreateCallInvoker(), userDirectory: null, cancellationToken), Report, logger);
+                    task, new(sourceChannel.CreateCallInvoker(), cancellationToken),
+                    new(targetChannel.CreateCallInvoker(), cancellationToken), Report, logger);
                 Report(await attempt.RunAsync(cancellationToken));
             }
             catch (Exception error) when (!cancellationToken.IsCancellationRequested)

@@ -8,21 +8,14 @@ using Pair = Raft.Protocol.Etcd.KeyValue;
 namespace Raft.Agent.Mirroring;
 
 /// <summary>A connection to one member of the source or the target, for the duration of one attempt.</summary>
-/// <param name="userDirectory">A directory with the files <c>username</c> and <c>password</c>, or null to connect without a token.</param>
 /// <param name="cancellationToken">Cancels all calls.</param>
-internal sealed class MirrorConnection(CallInvoker invoker, string? userDirectory, CancellationToken cancellationToken)
+internal sealed class MirrorConnection(CallInvoker invoker, CancellationToken cancellationToken)
 {
     private const int PageKeysInitial = 16;
     private const int PageKeysMax = 8192;
     private const int PageBytes = 1024 * 1024;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
-
-    /// <summary>The interval between logins. A copy can outlast an etcd token, which expires after five minutes by default.</summary>
-    private static readonly TimeSpan LoginInterval = TimeSpan.FromMinutes(1);
-
-    private Metadata? _token;
-    private DateTime _nextLogin;
 
     public KV.KVClient Keys { get; } = new(invoker);
 
@@ -32,28 +25,13 @@ internal sealed class MirrorConnection(CallInvoker invoker, string? userDirector
 
     public CallInvoker Invoker => invoker;
 
-    /// <summary>Returns the deadline and the token for a call. Not thread-safe.</summary>
-    public async ValueTask<CallOptions> GetOptionsAsync()
-    {
-        var options = new CallOptions(deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken);
-        if (userDirectory is not null && DateTime.UtcNow >= _nextLogin)
-        {
-            var user = new AuthenticateRequest { Name = await ReadAsync("username"), Password = await ReadAsync("password") };
-            _token = new() { { "token", (await Auth.AuthenticateAsync(user, options)).Token } };
-            _nextLogin = DateTime.UtcNow + LoginInterval;
-        }
-
-        return _token is null ? options : options.WithHeaders(_token);
-
-        async Task<string> ReadAsync(string name) =>
-            (await File.ReadAllTextAsync(Path.Combine(userDirectory, name), cancellationToken)).TrimEnd('\r', '\n');
-    }
+    public CallOptions Options => new(deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken);
 
     /// <summary>
     /// Returns the cluster ID and the current revision from a linearizable read. The read requires permission only for the mirrored range.
     /// </summary>
     public async Task<ResponseHeader> ReadHeaderAsync(MirroredRange range) =>
-        (await Keys.RangeAsync(new() { Key = range.Start, CountOnly = true }, await GetOptionsAsync())).Header;
+        (await Keys.RangeAsync(new() { Key = range.Start, CountOnly = true }, Options)).Header;
 
     /// <summary>
     /// Reads a range, excluding the checkpoint key. The page size is adjusted dynamically, because the API limits the number of keys rather
@@ -68,7 +46,7 @@ internal sealed class MirrorConnection(CallInvoker invoker, string? userDirector
             RangeResponse page;
             try
             {
-                page = await Keys.RangeAsync(request, await GetOptionsAsync());
+                page = await Keys.RangeAsync(request, Options);
             }
             catch (RpcException error) when (error.StatusCode == StatusCode.ResourceExhausted && request.Limit > 1)
             {

@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.AgentApi;
+using Raft.Client;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -50,7 +51,7 @@ internal sealed class MirrorWriter
     /// <summary>Resumes from the target's checkpoint, or creates one in an empty target. Returns null after the cutover.</summary>
     public static async Task<MirrorWriter?> OpenAsync(MirrorConnection target, Func<Task<MirrorCheckpoint>> createAsync)
     {
-        var found = await target.Keys.RangeAsync(new() { Key = MirrorCheckpoint.Key }, await target.GetOptionsAsync());
+        var found = await target.Keys.RangeAsync(new() { Key = MirrorCheckpoint.Key }, target.Options);
         if (found.Kvs is [var stored])
         {
             var resumed = new MirrorWriter(target, MirrorCheckpoint.Decode(stored.Value), stored.ModRevision);
@@ -64,7 +65,7 @@ internal sealed class MirrorWriter
         var checkpoint = await createAsync() with { TargetRevision = found.Header.Revision + 1 };
         var isEmpty = new Compare { Key = MirroredRange.All.Start, RangeEnd = MirroredRange.All.End, Version = 0 };
         var created = await target.Keys.TxnAsync(
-            new() { Compare = { isEmpty }, Success = { Put(MirrorCheckpoint.Key, checkpoint.Encode()) } }, await target.GetOptionsAsync());
+            new() { Compare = { isEmpty }, Success = { Put(MirrorCheckpoint.Key, checkpoint.Encode()) } }, target.Options);
         return created.Succeeded
             ? new(target, checkpoint, created.Header.Revision)
             : throw new AgentException(
@@ -74,10 +75,6 @@ internal sealed class MirrorWriter
     public static RequestOp Put(ByteString key, ByteString value) => new() { RequestPut = new() { Key = key, Value = value } };
 
     public static RequestOp Delete(ByteString key) => new() { RequestDeleteRange = new() { Key = key } };
-
-    /// <summary>The message is the only difference from other RESOURCE_EXHAUSTED errors, such as an exceeded quota.</summary>
-    private static bool IsTooLarge(RpcException error) =>
-        error.StatusCode == StatusCode.ResourceExhausted && error.Status.Detail.Contains("use smaller ranges", StringComparison.Ordinal);
 
     /// <summary>Adds a write, after committing the earlier ones if the transaction is full. The last write to a key wins.</summary>
     public async Task AddAsync(RequestOp write)
@@ -125,7 +122,7 @@ internal sealed class MirrorWriter
     public async Task CompleteAsync()
     {
         await new Migration.MigrationClient(_target.Invoker).RaiseRevisionAsync(
-            new() { Revision = Checkpoint.Revision + RevisionMargin }, await _target.GetOptionsAsync());
+            new() { Revision = Checkpoint.Revision + RevisionMargin }, _target.Options);
         await TryExecuteAsync(count: 0, Delete(MirrorCheckpoint.Key));
     }
 
@@ -181,9 +178,9 @@ internal sealed class MirrorWriter
         TxnResponse response;
         try
         {
-            response = await _target.Keys.TxnAsync(request, await _target.GetOptionsAsync());
+            response = await _target.Keys.TxnAsync(request, _target.Options);
         }
-        catch (RpcException error) when (count > 1 && IsTooLarge(error))
+        catch (RpcException error) when (count > 1 && error.IsTooLarge())
         {
             return false;
         }

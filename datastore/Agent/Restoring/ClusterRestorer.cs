@@ -7,7 +7,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Agent.Restoring;
 
-/// <summary>Initializes the first member of a new cluster from a store. It only reads from the store.</summary>
+/// <summary>Initializes the first member of a new cluster from a store, or creates a snapshot. It only reads the store.</summary>
 internal sealed class ClusterRestorer(
     RestoreTask task, BackupRepository repository, BackupSafeguards safeguards, Action<AgentStatus> report, ILogger logger)
 {
@@ -16,10 +16,12 @@ internal sealed class ClusterRestorer(
     /// <returns>An empty result if an earlier attempt has already initialized the member.</returns>
     public async Task<AgentResult> RunAsync(CancellationToken cancellationToken)
     {
+        if (task.SnapshotFile is { } file)
+            return await RestoreAsync(name => new FileRestore(file, task.BumpRevision, name, report, cancellationToken), cancellationToken);
         if (task.Member.Endpoints is not [var endpoint])
             throw new AgentException(AgentFailureReason.InvalidTask, "A restore must name exactly one member.");
 
-        using var channel = MemberChannel.Create(endpoint, task.Member.TlsDirectory);
+        using var channel = task.Member.Open(endpoint);
         var member = new Bootstrap.BootstrapClient(channel);
         var identity = await member.IdentityAsync(new(), deadline: DateTime.UtcNow + IdentityTimeout, cancellationToken: cancellationToken);
         if (identity.State == IdentityResponse.Types.State.Initialized
@@ -35,18 +37,23 @@ internal sealed class ClusterRestorer(
             return new() { StartedEmpty = true };
         }
 
-        var restored = task.Origin switch
-        {
-            RestoreOrigin.NamedBackup named => await RestoreNamedAsync(member, named, cancellationToken),
-            RestoreOrigin.NewestBackup newest => await RestoreNewestAsync(member, newest, cancellationToken),
-            RestoreOrigin.EtcdSnapshot snapshot => await ImportAsync(member, snapshot.Key, cancellationToken),
-            _ => throw new AgentException(AgentFailureReason.InvalidTask, "A restore must have an origin."),
-        };
-        return new() { Restore = restored };
+        return await RestoreAsync(name => new RestoreCall(member, task, name, report, cancellationToken), cancellationToken);
     }
 
+    /// <param name="begin">Starts an attempt to restore the named object.</param>
+    private async Task<AgentResult> RestoreAsync(Func<string, IRestoreAttempt> begin, CancellationToken cancellationToken) => new()
+    {
+        Restore = task.Origin switch
+        {
+            RestoreOrigin.NamedBackup named => await RestoreNamedAsync(begin, named, cancellationToken),
+            RestoreOrigin.NewestBackup newest => await RestoreNewestAsync(begin, newest, cancellationToken),
+            RestoreOrigin.EtcdSnapshot snapshot => await ImportAsync(begin, snapshot.Key, cancellationToken),
+            _ => throw new AgentException(AgentFailureReason.InvalidTask, "A restore must have an origin."),
+        },
+    };
+
     private async Task<RestoreResult?> RestoreNamedAsync(
-        Bootstrap.BootstrapClient member, RestoreOrigin.NamedBackup origin, CancellationToken cancellationToken)
+        Func<string, IRestoreAttempt> begin, RestoreOrigin.NamedBackup origin, CancellationToken cancellationToken)
     {
         var manifest = await new BackupFolder(repository, origin.Backup).ReadManifestAsync(cancellationToken);
         var named = new StoredBackup(origin.Backup, manifest, BackupIntegrity.Unverified);
@@ -58,11 +65,11 @@ internal sealed class ClusterRestorer(
         var planner = new ReplayPlanner(
             repository, safeguards, [.. backups.OrderByDescending(static backup => backup.Manifest.LogIndex)], archive);
         var plans = await planner.PlanAsync(named, origin.Target, cancellationToken);
-        return await TryPlansAsync(member, plans, unreadable: [], named, cancellationToken);
+        return await TryPlansAsync(begin, plans, unreadable: [], named, cancellationToken);
     }
 
     private async Task<RestoreResult?> RestoreNewestAsync(
-        Bootstrap.BootstrapClient member, RestoreOrigin.NewestBackup origin, CancellationToken cancellationToken)
+        Func<string, IRestoreAttempt> begin, RestoreOrigin.NewestBackup origin, CancellationToken cancellationToken)
     {
         var cluster = await ClusterSearch.FindAsync(repository, origin, cancellationToken);
         var catalog = await BackupCatalog.ReadAsync(repository, cluster, previous: null, cancellationToken);
@@ -73,11 +80,11 @@ internal sealed class ClusterRestorer(
         // With an explicit target, all backups lead to the same state, so unreadable ones matter only if none is usable.
         var isLatest = origin.Target is { Time: null, Revision: null, LogIndex: null };
         var oldest = catalog.Backups is [.., var last] ? last : null;
-        return await TryPlansAsync(member, plans, isLatest || plans.Count == 0 ? catalog.Unreadable : [], oldest, cancellationToken);
+        return await TryPlansAsync(begin, plans, isLatest || plans.Count == 0 ? catalog.Unreadable : [], oldest, cancellationToken);
     }
 
     private async Task<RestoreResult?> TryPlansAsync(
-        Bootstrap.BootstrapClient member,
+        Func<string, IRestoreAttempt> begin,
         IEnumerable<ReplayPlan> plans,
         IReadOnlyList<UnreadableBackup> unreadable,
         StoredBackup? oldest,
@@ -90,13 +97,17 @@ internal sealed class ClusterRestorer(
             var log = new LogTransfer(repository, safeguards, plan);
             try
             {
-                var result = await RestoreAsync(member, plan, log, cancellationToken);
-                return result is null || damage is null
-                    ? result
-                    : result with { Warning = $"{result.Warning} {DescribeFallback(damage)}".TrimStart() };
+                var result = await RestoreAsync(begin, plan, log, cancellationToken);
+                if (result is null || damage is null)
+                    return result;
+                logger.LogWarning("{Warning}", DescribeFallback(damage));
+                return result with { Warning = $"{result.Warning} {DescribeFallback(damage)}".TrimStart() };
             }
-            catch (Exception error) when (error.ToFailure().IsDamage && error != log.ReadFailure)
+            catch (Exception error) when (error.ToFailure().IsDamage)
             {
+                await ThrowIfDeletedAsync(plan.Backup, cancellationToken);
+                if (error == log.ReadFailure)
+                    throw;
                 logger.LogWarning("Skipping the backup {Backup}: {Error}", plan.Backup.Location, error.Message);
                 damage ??= error.ToFailure();
             }
@@ -117,7 +128,7 @@ internal sealed class ClusterRestorer(
     }
 
     private async Task<RestoreResult?> RestoreAsync(
-        Bootstrap.BootstrapClient member, ReplayPlan plan, LogTransfer log, CancellationToken cancellationToken)
+        Func<string, IRestoreAttempt> begin, ReplayPlan plan, LogTransfer log, CancellationToken cancellationToken)
     {
         if (plan.Target.LogIndex > plan.End)
             throw plan.Unreachable();
@@ -125,7 +136,7 @@ internal sealed class ClusterRestorer(
         var (folder, manifest) = (new BackupFolder(repository, plan.Backup.Location), plan.Backup.Manifest);
         logger.LogInformation("Restoring {Uri} with the target {Target}", folder.Uri, plan.Target);
         await using var snapshot = await folder.OpenSnapshotAsync(manifest.Data, cancellationToken);
-        using var call = new RestoreCall(member, task, folder.GetName(manifest.Data), report, cancellationToken);
+        using var call = begin(folder.GetName(manifest.Data));
         var start = new RestoreStart
         {
             SnapshotBytes = manifest.Data.Bytes,
@@ -144,10 +155,22 @@ internal sealed class ClusterRestorer(
         return result with { Warning = warning, IsTimeAmbiguous = true };
     }
 
-    private async Task<RestoreResult?> ImportAsync(Bootstrap.BootstrapClient member, string name, CancellationToken cancellationToken)
+    /// <summary>Retention on another machine may have deleted the backup. That is no damage, and no reason for an older state.</summary>
+    private async Task ThrowIfDeletedAsync(StoredBackup backup, CancellationToken cancellationToken)
+    {
+        var folder = new BackupFolder(repository, backup.Location);
+        await using var manifest = await repository.TryOpenStoredAsync(folder.ManifestName, cancellationToken);
+        if (manifest is null)
+        {
+            throw new AgentException(
+                AgentFailureReason.BackupMissing, $"{folder.Uri} was deleted during the restore. Pause the retention, and restore again.");
+        }
+    }
+
+    private async Task<RestoreResult?> ImportAsync(Func<string, IRestoreAttempt> begin, string name, CancellationToken cancellationToken)
     {
         await using var snapshot = await repository.Store.OpenReadAsync(name, cancellationToken);
-        using var call = new RestoreCall(member, task, name, report, cancellationToken);
+        using var call = begin(name);
         await call.SendSnapshotAsync(new() { Format = RestoreStart.Types.Format.Etcd, SnapshotBytes = snapshot.Length }, snapshot);
         return ToResult(repository.Store.GetUri(name), await call.CompleteAsync());
     }

@@ -12,7 +12,7 @@ internal sealed class LogTransfer(BackupRepository repository, BackupSafeguards 
     /// <summary>The reason why the log could not be read. An older backup would need the same entries.</summary>
     public AgentException? ReadFailure { get; private set; }
 
-    public async Task<InitializeFromResponse> RunAsync(RestoreCall call, CancellationToken cancellationToken)
+    public async Task<InitializeFromResponse> RunAsync(IRestoreAttempt call, CancellationToken cancellationToken)
     {
         await using var segments = ChainReader.ReadAfter(repository, safeguards, plan.Backup, plan.Chain, plan.LastIndex, cancellationToken)
             .GetAsyncEnumerator(cancellationToken);

@@ -12,7 +12,7 @@ namespace Raft.Agent.Restoring;
 /// <param name="objectName">The name of the snapshot, for error messages.</param>
 internal sealed class RestoreCall(
     Bootstrap.BootstrapClient member, RestoreTask task, string objectName, Action<AgentStatus> report, CancellationToken cancellationToken)
-    : IDisposable
+    : IRestoreAttempt
 {
     private const int MessageBytesMax = 512 * 1024;
 

@@ -12,6 +12,8 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
     /// <summary>Minimum age at which objects without a manifest are deleted. Newer ones may belong to a running backup.</summary>
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(1);
 
+    private readonly HashSet<string> _protectedIds = [.. task.ProtectedBackupIds];
+
     public async Task<RetentionResult> RunAsync(DateTimeOffset now, CancellationToken cancellationToken)
     {
         var catalog = await BackupCatalog.ReadAsync(repository, task.Cluster, previous: null, cancellationToken);
@@ -21,6 +23,10 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
         var scheduled = catalog.Backups.Where(backup => backup.Manifest.Schedule == task.Schedule).ToList();
         var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);
         now = Confirm(now, catalog, archive);
+
+        var holds = catalog.Objects.Where(stored => stored.ModifiedAt >= now - AbandonedAfter).Select(BackupHold.TryParse)
+            .OfType<BackupHold>().ToList();
+        _protectedIds.UnionWith(holds.Select(static hold => hold.Backup.BackupId));
 
         // Point-in-time recovery requires an archive. Without one, ignore the recovery window unless it is the only rule.
         var withoutWindow = task.Policy with { RecoveryWindowDays = 0 };
@@ -36,7 +42,7 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
         }
 
         var firstNeededIndex = catalog.Backups.Where(IsProtected).Select(static backup => backup.Manifest.LogIndex)
-            .Concat([selection.FirstNeededIndex, GetWindowStartIndex(catalog, now)])
+            .Concat([selection.FirstNeededIndex, GetWindowStartIndex(catalog, now), .. holds.Select(static hold => hold.LogIndex)])
             .Min();
         var segments = await DeleteLogAsync(archive, firstNeededIndex, cancellationToken);
         await DeleteAbandonedAsync(catalog, now - AbandonedAfter, cancellationToken);
@@ -59,7 +65,7 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
             ? archived
             : now;
 
-    private bool IsProtected(StoredBackup backup) => task.ProtectedBackupIds.Contains(backup.Location.BackupId);
+    private bool IsProtected(StoredBackup backup) => _protectedIds.Contains(backup.Location.BackupId);
 
     /// <summary>Returns the first log index that the recovery window requires.</summary>
     /// <remarks>
@@ -119,7 +125,7 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
             var isAbandoned = manifests.TryGetValue(location, out var manifest)
                 ? isData && name != manifest.Data.Name
                 : (isData || name == ObjectNames.Marker) && await IsAbsentAsync(location, cancellationToken);
-            if (isAbandoned)
+            if (isAbandoned || BackupHold.TryParse(stored) is not null)
                 await repository.Store.DeleteAsync(stored.Name, cancellationToken);
         }
 

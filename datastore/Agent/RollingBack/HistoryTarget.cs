@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.AgentApi;
+using Raft.Client.Commands;
 using Raft.Protocol;
 
 namespace Raft.Agent.RollingBack;

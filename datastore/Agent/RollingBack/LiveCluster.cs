@@ -6,6 +6,7 @@ using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Raft.Agent.Mirroring;
 using Raft.AgentApi;
+using Raft.Client;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Pair = Raft.Protocol.Etcd.KeyValue;
@@ -22,12 +23,9 @@ internal sealed class LiveCluster(CallInvoker invoker, RollbackTask task, Cancel
     public MirroredRange Range { get; } = MirroredRange.FromPrefix(task.Prefix);
 
     /// <summary>The connection for reads. It repeats failed calls.</summary>
-    public MirrorConnection Reads { get; } = new(invoker.Intercept(new Repeater()), userDirectory: null, cancellationToken);
+    public MirrorConnection Reads { get; } = new(invoker.Intercept(new Repeater()), cancellationToken);
 
-    public CallOptions Options => new(deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken);
-
-    public static bool IsCompacted(RpcException error) =>
-        error.StatusCode == StatusCode.OutOfRange && error.Status.Detail.Contains("compacted", StringComparison.Ordinal);
+    public CallOptions Options => Reads.Options;
 
     /// <summary>Repeats an operation while it fails for a temporary reason.</summary>
     public static async Task<T> RetryAsync<T>(Func<Task<T>> attempt, CancellationToken cancellationToken)
@@ -38,7 +36,7 @@ internal sealed class LiveCluster(CallInvoker invoker, RollbackTask task, Cancel
             {
                 return await attempt();
             }
-            catch (RpcException error) when (IsTemporary(error) && DateTime.UtcNow < end)
+            catch (RpcException error) when (error.IsTemporary() && DateTime.UtcNow < end)
             {
             }
         }
@@ -62,7 +60,7 @@ internal sealed class LiveCluster(CallInvoker invoker, RollbackTask task, Cancel
             await Reads.Keys.RangeAsync(new() { Key = Range.Start, Revision = revision, CountOnly = true }, Options);
             return true;
         }
-        catch (RpcException error) when (IsCompacted(error))
+        catch (RpcException error) when (error.IsCompacted())
         {
             return false;
         }
@@ -90,11 +88,6 @@ internal sealed class LiveCluster(CallInvoker invoker, RollbackTask task, Cancel
 
     /// <summary>Sends a transaction once. The caller must check the keys again before it repeats one.</summary>
     public Task<TxnResponse> WriteAsync(TxnRequest request) => new KV.KVClient(invoker).TxnAsync(request, Options).ResponseAsync;
-
-    private static bool IsTemporary(RpcException error) =>
-        error.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal or StatusCode.DataLoss
-        || error.Status.Detail.Contains("too many requests", StringComparison.Ordinal)
-        || error.Status.Detail.Contains("revision of auth store is old", StringComparison.Ordinal);
 
     private sealed class Repeater : Interceptor
     {

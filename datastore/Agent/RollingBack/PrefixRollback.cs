@@ -5,6 +5,7 @@ using Raft.Agent.Layout;
 using Raft.Agent.Members;
 using Raft.Agent.Mirroring;
 using Raft.AgentApi;
+using Raft.Client;
 using Raft.Protocol.V1;
 using Pair = Raft.Protocol.Etcd.KeyValue;
 
@@ -33,7 +34,7 @@ internal sealed class PrefixRollback(
 
     public async Task<RollbackReport> RunAsync(CancellationToken cancellationToken)
     {
-        if (task is not { Members.Endpoints: [var endpoint, ..], Prefix.Length: > 0 }
+        if (task is not { Members.Endpoints: [_, ..], Prefix.Length: > 0 }
             || task.Target is not ({ Time: not null, Revision: null } or { Time: null, Revision: > 0 })
             || task is { IsPreview: false, RequestedRevision: null })
         {
@@ -43,9 +44,9 @@ internal sealed class PrefixRollback(
         var directory = Directory.CreateDirectory(Path.Combine(task.ScratchDirectory, $"rollback-{Guid.NewGuid():N}"));
         try
         {
-            using var channel = MemberChannel.Create(endpoint, task.Members.TlsDirectory);
+            using var members = task.Members.OpenAll();
             using var tables = new ScratchTables(directory.FullName);
-            var cluster = new LiveCluster(channel.CreateCallInvoker(), task, cancellationToken);
+            var cluster = new LiveCluster(members, task, cancellationToken);
             var deletions = new DeletionFollower(cluster, tables, cancellationToken);
             await PlanAsync(cluster, tables, deletions, Path.Combine(directory.FullName, "backup"), cancellationToken);
 
@@ -69,8 +70,8 @@ internal sealed class PrefixRollback(
 
     private static AgentException Invalid(string message) => new(AgentFailureReason.InvalidTask, message);
 
-    private static AgentException Unreachable(string cause) =>
-        new(AgentFailureReason.TargetUnreachable, $"{cause} `kubectl raft history` shows the revisions that remain.");
+    private AgentException Unreachable(string cause) =>
+        new(AgentFailureReason.TargetUnreachable, $"{cause} `{task.HistoryCommand}` shows the revisions that remain.");
 
     /// <summary>Fills the tables with the differences, and with the changes after the request.</summary>
     private async Task PlanAsync(
@@ -128,7 +129,7 @@ internal sealed class PrefixRollback(
         {
             await CompareAsync(cluster, tables, RollbackSource.History, revision, cluster.Reads.ReadRangeAsync(cluster.Range, revision));
         }
-        catch (RpcException error) when (LiveCluster.IsCompacted(error))
+        catch (RpcException error) when (error.IsCompacted())
         {
             throw new AgentException(
                 AgentFailureReason.SourceCompacted, $"Revision {revision} was compacted while it was being read.", error);

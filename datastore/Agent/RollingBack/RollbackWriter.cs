@@ -2,7 +2,7 @@
 
 using Grpc.Core;
 using Raft.AgentApi;
-using Raft.KeyValue;
+using Raft.Client;
 
 namespace Raft.Agent.RollingBack;
 
@@ -28,8 +28,6 @@ internal sealed class RollbackWriter(
                 await LiveCluster.RetryAsync(() => WriteSomeAsync(batch), cancellationToken);
         }
     }
-
-    private static bool Is(RpcException error, StoreError known) => error.Status.Detail == known.Message;
 
     /// <summary>Removes the writes that it has settled from the batch.</summary>
     private async Task<bool> WriteSomeAsync(List<PlannedWrite> batch)
@@ -72,12 +70,12 @@ internal sealed class RollbackWriter(
             var response = await cluster.WriteAsync(write.ToTransaction());
             return response.Succeeded ? write.Action : await RecheckAsync(write, RollbackAction.SkipModified);
         }
-        catch (RpcException error) when (Is(error, StoreError.LeaseNotFound))
+        catch (RpcException error) when (error.IsLeaseMissing())
         {
             // The lease has ended since it was checked. The next attempt skips its keys.
             throw new RpcException(new Status(StatusCode.Unavailable, error.Status.Detail));
         }
-        catch (RpcException error) when (Is(error, StoreError.NoSpace))
+        catch (RpcException error) when (error.IsNoSpace())
         {
             throw new AgentException(
                 AgentFailureReason.NoSpace, "The store or the quota of the prefix is full. Free space, and request a new rollback.", error);

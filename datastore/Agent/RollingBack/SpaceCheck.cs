@@ -2,6 +2,7 @@
 
 using Grpc.Core;
 using Raft.AgentApi;
+using Raft.Client.Commands;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;

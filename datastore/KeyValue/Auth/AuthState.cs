@@ -106,6 +106,10 @@ public sealed class AuthState
         : UserRecords.ContainsKey(identity.User) ? null
         : AuthError.PermissionDenied;
 
+    /// <summary>Whether the caller's stamp is that of a former password. A login that is newer than this state does not count.</summary>
+    public bool HasOldPassword(AuthIdentity identity) =>
+        identity.PasswordStamp != 0 && identity.AuthRevision < Revision && identity.PasswordStamp != FindPasswordStamp(identity.User);
+
     internal RoleRecord? FindRole(string name) => RoleRecords.GetValueOrDefault(name);
 
     /// <summary>
@@ -158,10 +162,6 @@ public sealed class AuthState
         access = FindAccess(identity.User);
         return access is null ? AuthError.PermissionDenied : null;
     }
-
-    /// <summary>A stamp that is newer than this state belongs to a login that this member has not applied yet.</summary>
-    private bool HasOldPassword(AuthIdentity identity) =>
-        identity.PasswordStamp != 0 && identity.AuthRevision < Revision && identity.PasswordStamp != FindPasswordStamp(identity.User);
 
     private UserAccess? FindAccess(string user)
     {

@@ -5,6 +5,8 @@ using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using System.Security.Cryptography;
 using Grpc.Core;
+using Raft.Client;
+using Raft.Client.Commands;
 using Raft.Server.Options;
 
 namespace Raft.Server.Administration;
@@ -16,7 +18,7 @@ internal static class ClientCommand
     public static async Task<int> RunAsync(
         Command command, string[] arguments, TextWriter output, TextWriter error, params Argument[] texts)
     {
-        ClusterConnection.Flags.ToList().ForEach(command.Add);
+        ConnectionFlags.All.ToList().ForEach(command.Add);
         try
         {
             var root = new Command("raft-server") { new HelpOption(), command };
@@ -45,8 +47,7 @@ internal static class ClientCommand
 
     public static string Describe(RpcException problem) => problem switch
     {
-        { Status.DebugException: { } cause } =>
-            $"{cause.GetBaseException().Message} (check that the members are running, and --endpoints and the TLS flags)",
+        _ when problem.DescribeConnection() is { } cause => $"{cause} (check that the members are running, and --endpoints and the TLS flags)",
         { StatusCode: StatusCode.Unimplemented } => "the member is etcd, or older than release 0.3.0",
         _ => problem.Status.Detail,
     };

@@ -2,8 +2,9 @@
 
 using System.CommandLine;
 using Google.Protobuf;
+using Raft.Client;
+using Raft.Client.Commands;
 using Raft.KeyValue.Tenants;
-using Raft.Protocol;
 using Raft.Protocol.V1;
 using Raft.Server.Options;
 using Command = System.CommandLine.Command;
@@ -43,9 +44,10 @@ internal sealed class KeyHistoryCommand(Func<string, string?> environment, TextW
             : key.IsEmpty ? throw new SettingException("the key is empty; add --prefix to select all keys")
             : (key, ByteString.Empty);
         var search = new HistorySearch(keys, parsed.GetValue(_since), parsed.GetValue(_limit), parsed.GetValue(_values));
-        using var cluster = new ClusterConnection(parsed, environment);
+        using var cluster = ConnectionFlags.Read(parsed, environment).Connect();
         await search.RunAsync(
-            request => cluster.CallAsync(channel => new Revisions.RevisionsClient(channel).ListChangesAsync(request, cluster.Options)),
+            request => cluster.CallAsync(
+                channel => new Revisions.RevisionsClient(channel).ListChangesAsync(request, ClusterClient.Options)),
             error.WriteLine, stop);
         await output.WriteLineAsync(parsed.GetValue(_format) == "json" ? search.ToJson().ToJsonString() : search.ToText());
         return search.IsInterrupted ? Interrupted : 0;

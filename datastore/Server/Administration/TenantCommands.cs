@@ -3,6 +3,8 @@
 using System.CommandLine;
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.Client;
+using Raft.Client.Commands;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -49,36 +51,37 @@ internal sealed class TenantCommands(Func<string, string?> environment, TextWrit
         ? ByteSize.TryParse(text) ?? throw new SettingException($"invalid {flag.Name} '{text}': expected a number, such as 1000 or 500Mi")
         : null;
 
-    private Command Running(Command command, Func<ParseResult, ClusterConnection, Task<(IMessage Response, string Text)>> run)
+    private Command Running(Command command, Func<ParseResult, ClusterClient, Task<(IMessage Response, string Text)>> run)
     {
         command.SetAction(async (parsed, stop) =>
         {
-            using var cluster = new ClusterConnection(parsed, environment);
+            using var cluster = ConnectionFlags.Read(parsed, environment).Connect();
             var (response, text) = await run(parsed, cluster).WaitAsync(stop);
             await output.WriteLineAsync(parsed.GetValue(_format) == "json" ? JsonFormatter.Default.Format(response) : text);
         });
         return command;
     }
 
-    private async Task<(IMessage, string)> UsageAsync(ParseResult parsed, ClusterConnection cluster)
+    private async Task<(IMessage, string)> UsageAsync(ParseResult parsed, ClusterClient cluster)
     {
         var prefix = ByteString.CopyFromUtf8(parsed.GetValue(_prefix) ?? "");
         var request = new UsageRequest { Prefix = prefix, Limit = parsed.GetValue(_limit) };
-        var usage = await cluster.CallAsync(channel => new Tenants.TenantsClient(channel).UsageAsync(request, cluster.Options));
+        var usage = await cluster.CallAsync(channel => new Tenants.TenantsClient(channel).UsageAsync(request, ClusterClient.Options));
         return (usage, TenantTables.Format(usage, hasBars: !Console.IsOutputRedirected));
     }
 
-    private async Task<(IMessage, string)> TopAsync(ParseResult parsed, ClusterConnection cluster)
+    private async Task<(IMessage, string)> TopAsync(ParseResult parsed, ClusterClient cluster)
     {
         List<LoadResponse> loads = [await cluster.CallAsync(AskAsync)];
-        var list = await cluster.CallAsync(channel => new Cluster.ClusterClient(channel).MemberListAsync(new(), cluster.Options));
+        var list = await cluster.CallAsync(channel => new Cluster.ClusterClient(channel).MemberListAsync(new(), ClusterClient.Options));
         foreach (var member in list.Members.Where(member => !member.IsLearner && member.ID != loads[0].Header.MemberId))
         {
             // Another scheme could send the token without TLS.
-            var urls = member.ClientURLs.Select(ClusterConnection.Parse).OfType<Uri>().Where(url => url.Scheme == cluster.Urls[0].Scheme);
+            using var other = new ClusterClient([.. member.ClientURLs.Select(MemberChannel.ParseUrl).OfType<Uri>()
+                .Where(url => url.Scheme == cluster.Members[0].Url.Scheme).Select(url => cluster.Members[0] with { Url = url })]);
             try
             {
-                var load = urls.ToList() is [_, ..] usable ? await cluster.CallAsync(AskAsync, usable) : null;
+                var load = other.Members.Count > 0 ? await other.CallAsync(AskAsync) : null;
                 loads.Add(load?.Header.MemberId == member.ID
                     ? load
                     : throw new RpcException(new(StatusCode.Unavailable, "it advertises no client URL that leads to it")));
@@ -92,10 +95,11 @@ internal sealed class TenantCommands(Func<string, string?> environment, TextWrit
         var sum = TenantTables.Sum(loads, parsed.GetValue(_by), parsed.GetValue(_limit));
         return (sum, TenantTables.Format(sum));
 
-        AsyncUnaryCall<LoadResponse> AskAsync(ChannelBase channel) => new Tenants.TenantsClient(channel).LoadAsync(new(), cluster.Options);
+        static AsyncUnaryCall<LoadResponse> AskAsync(CallInvoker channel) =>
+            new Tenants.TenantsClient(channel).LoadAsync(new(), ClusterClient.Options);
     }
 
-    private async Task<(IMessage, string)> QuotaAsync(ParseResult parsed, ClusterConnection cluster)
+    private async Task<(IMessage, string)> QuotaAsync(ParseResult parsed, ClusterClient cluster)
     {
         var (prefix, isRemoval) = (parsed.GetValue(_prefix), parsed.GetValue(_remove));
         var quota = new Quota { Prefix = ByteString.CopyFromUtf8(prefix ?? ""), WriteRate = ReadSize(parsed, _rate) ?? 0 };
@@ -125,7 +129,7 @@ internal sealed class TenantCommands(Func<string, string?> environment, TextWrit
             var request = prefix is not null && hasLimits != isRemoval
                 ? new SetQuotaRequest { Quota = quota }
                 : throw new SettingException("expected a PREFIX ('' for all keys), and either limits or --remove");
-            await cluster.CallAsync(channel => new Tenants.TenantsClient(channel).SetQuotaAsync(request, cluster.Options));
+            await cluster.CallAsync(channel => new Tenants.TenantsClient(channel).SetQuotaAsync(request, ClusterClient.Options));
         }
 
         var list = await ListAsync();
@@ -133,6 +137,6 @@ internal sealed class TenantCommands(Func<string, string?> environment, TextWrit
         return (list, TenantTables.Format(list));
 
         Task<ListQuotasResponse> ListAsync() =>
-            cluster.CallAsync(channel => new Tenants.TenantsClient(channel).ListQuotasAsync(new(), cluster.Options));
+            cluster.CallAsync(channel => new Tenants.TenantsClient(channel).ListQuotasAsync(new(), ClusterClient.Options));
     }
 }

@@ -2,6 +2,8 @@
 
 using System.CommandLine;
 using Google.Protobuf;
+using Raft.Client;
+using Raft.Client.Commands;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Administration;
@@ -30,16 +32,16 @@ internal sealed class ValueCommands(Func<string, string?> environment, TextWrite
     private async Task PutAsync(ParseResult parsed)
     {
         var request = new PutRequest { Key = ReadKey(parsed), Value = ByteString.CopyFromUtf8(parsed.GetValue(_value)) };
-        using var cluster = new ClusterConnection(parsed, environment);
-        await cluster.CallOnceAsync(channel => new KV.KVClient(channel).PutAsync(request, cluster.Options));
+        using var cluster = ConnectionFlags.Read(parsed, environment).Connect();
+        await cluster.CallOnceAsync(channel => new KV.KVClient(channel).PutAsync(request, ClusterClient.Options));
         await output.WriteLineAsync("OK");
     }
 
     private async Task GetAsync(ParseResult parsed)
     {
         var request = new RangeRequest { Key = ReadKey(parsed) };
-        using var cluster = new ClusterConnection(parsed, environment);
-        var response = await cluster.CallAsync(channel => new KV.KVClient(channel).RangeAsync(request, cluster.Options));
+        using var cluster = ConnectionFlags.Read(parsed, environment).Connect();
+        var response = await cluster.CallAsync(channel => new KV.KVClient(channel).RangeAsync(request, ClusterClient.Options));
         foreach (var pair in response.Kvs)
         {
             await output.WriteLineAsync($"{pair.Key.ToStringUtf8()}\n{pair.Value.ToStringUtf8()}");

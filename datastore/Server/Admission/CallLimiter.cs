@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
@@ -40,13 +39,11 @@ internal sealed class CallLimiter(CallerAccounts accounts, CallerAuthenticator c
     /// <param name="acceptsCertificate">Whether a client certificate can identify the user.</param>
     public Place? TryStart(HttpContext context, bool isStream, bool acceptsCertificate)
     {
-        var connection = context.Features.GetRequiredFeature<ClientConnection>();
-        var holder = connection.Owner;
+        var holder = context.Features.GetRequiredFeature<ClientConnection>().Owner;
         if ((isStream || holder.User is null) && callers.FindUser(host.Running, context, acceptsCertificate) is { } user)
         {
-            if ((holder = connection.Identify(user)) is null)
+            if ((holder = ClientConnection.Identify(context, user)) is null)
             {
-                context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
                 return null;
             }
 

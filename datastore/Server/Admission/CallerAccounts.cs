@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Client.Commands;
 using Raft.Protocol;
 using Raft.Protocol.V1;
 using Raft.Server.Options;
@@ -95,7 +96,7 @@ internal sealed class CallerAccounts(
         lock (_lock)
         {
             return [.. _holders.Values.Where(static holder => holder.Address is not null).Select(Describe)
-                .OrderByDescending(static holding => holding.Bytes).Take(ListedMax)];
+                .Where(static holding => holding.Bytes > 0).OrderByDescending(static holding => holding.Bytes).Take(ListedMax)];
         }
     }
 

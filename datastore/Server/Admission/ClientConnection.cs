@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Accounting;
 
 namespace Raft.Server.Admission;
@@ -45,6 +47,18 @@ internal sealed class ClientConnection : IDisposable
     /// <summary>Returns the holder of a call, or null if the call has no client connection.</summary>
     public static Holder? FindHolder(HttpContext context) =>
         context.Features.Get<Holder>() ?? context.Features.Get<ClientConnection>()?.Owner;
+
+    /// <summary>Returns the holder for the user of a call. If that is refused, it closes the connection and returns null.</summary>
+    public static Holder? Identify(HttpContext context, string user)
+    {
+        var holder = context.Features.GetRequiredFeature<ClientConnection>().Identify(user);
+        if (holder is null)
+        {
+            context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        }
+
+        return holder;
+    }
 
     /// <summary>Returns the holder for a user's calls, or null if this is the first user, and must not have another connection.</summary>
     public Holder? Identify(string user)

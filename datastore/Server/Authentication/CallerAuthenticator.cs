@@ -3,10 +3,10 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
+using Raft.Client.Connections;
 using Raft.KeyValue.Auth;
 using Raft.Node;
 using Raft.Protocol;
-using Raft.Protocol.Connections;
 using Raft.Protocol.V1;
 using Raft.Server.Accounting;
 using Raft.Server.Lifecycle;
@@ -107,9 +107,11 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
     {
         var identity = await IdentifyAsync(member, context);
         CallRecord.Of(context).User = identity?.User;
-        if (member.Node.ClusterVersion < ClusterVersion.PasswordStamps)
+        if (member.Node.ClusterVersion < ClusterVersion.PasswordStamps && identity is not null)
         {
-            identity?.ClearPasswordStamp();
+            // Other members may not know stamps, so only this one can refuse the signed token of a former password.
+            RpcErrors.ThrowIfError(member.Node.Store.Auth.HasOldPassword(identity) ? AuthError.OldRevision : null);
+            identity.ClearPasswordStamp();
         }
 
         if (gate.Admits(auth: null, context))

@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
-using Raft.Protocol.Connections;
+using Raft.Client.Connections;
 using Raft.Protocol.V1;
 using Raft.Server.Options;
 
@@ -68,7 +68,7 @@ internal sealed class SignedTokens
     /// <summary>Creates a token for a user.</summary>
     /// <param name="user">The user, whose password has been verified.</param>
     /// <param name="revision">The auth revision at which the password was verified.</param>
-    /// <param name="passwordStamp">Identifies the password, if the cluster version permits it.</param>
+    /// <param name="passwordStamp">Identifies the password.</param>
     public string Issue(string user, ulong revision, ulong? passwordStamp = null)
     {
         var claims = new Dictionary<string, object> { [UserClaim] = user, [RevisionClaim] = (long)revision };

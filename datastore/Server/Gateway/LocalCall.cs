@@ -5,6 +5,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Admission;
 using Raft.Server.Metrics;
@@ -51,7 +52,9 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         });
         features.Set<IHttpResponseFeature>(new ResponseFeature(outer));
         features.Set(outer.Features.Get<IHttpConnectionFeature>());
-        features.Set(ClientConnection.FindHolder(outer));
+        features.Set(outer.Features.Get<IConnectionLifetimeNotificationFeature>());
+        features.Set(outer.Features.Get<ClientConnection>());
+        features.Set(outer.Features.Get<Holder>());
         features.Set(outer.Features.Get<Reservation>());
         features.Set(outer.Features.Get<ResponseReservation>());
         features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(_response.Writer.AsStream()));

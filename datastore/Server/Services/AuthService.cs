@@ -66,19 +66,23 @@ internal sealed class AuthService(
                 verified = auth.FindPasswordStamp(request.Name);
             }
 
-            var stamp = member.Node.ClusterVersion >= ClusterVersion.PasswordStamps ? verified : null;
+            if (ClientConnection.Identify(context.GetHttpContext(), request.Name) is null)
+            {
+                throw new RpcException(AdmissionErrors.TooManyCalls);
+            }
+
             if (tokens.Signed is { } signed)
             {
                 return signed.CanIssue
-                    ? new() { Header = member.CompleteHeader(null), Token = signed.Issue(request.Name, auth.Revision, stamp) }
+                    ? new() { Header = member.CompleteHeader(null), Token = signed.Issue(request.Name, auth.Revision, verified) }
                     : throw new RpcException(CannotIssue);
             }
 
             var token = RandomNumberGenerator.GetString(Letters, TokenLetters);
             var grant = new TokenGrant { User = request.Name, TokenHash = TokenTable.HashOf(token), AuthRevision = auth.Revision };
-            if (stamp is not null)
+            if (member.Node.ClusterVersion >= ClusterVersion.PasswordStamps && verified is { } stamp)
             {
-                grant.PasswordStamp = stamp.Value;
+                grant.PasswordStamp = stamp;
             }
 
             try

@@ -2,7 +2,7 @@
 
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using Raft.Protocol.Connections;
+using Raft.Client.Connections;
 
 namespace Raft.Server.Tls;
 

@@ -5,7 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Raft.Protocol.Connections;
+using Raft.Client.Connections;
 
 namespace Raft.Server.Tls;
 

@@ -3,7 +3,7 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Raft.Protocol.Connections;
+using Raft.Client.Connections;
 
 namespace Raft.Server.Tls;
 

@@ -3,8 +3,8 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using Google.Protobuf;
+using Raft.Client.Connections;
 using Raft.Consensus;
-using Raft.Protocol.Connections;
 using Raft.Protocol.V1;
 
 namespace Raft.Transport.Connections;

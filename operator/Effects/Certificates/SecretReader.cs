@@ -5,10 +5,10 @@ using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using k8s.Models;
+using Raft.Client.Connections;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Observation;
-using Raft.Protocol.Connections;
+using k8s.Models;
 
 namespace Raft.Operator.Effects.Certificates;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Net.Client;
-using Raft.Protocol.Connections;
+using Raft.Client;
 
 namespace Raft.Operator.Effects.Members;
 
@@ -45,25 +45,12 @@ internal sealed class MemberClient(string host, string address, int port, TlsCre
 
     public void Dispose() => _channel.Dispose();
 
-    private static GrpcChannel CreateChannel(string host, string address, int port, TlsCredentials? credentials, int? responseBytesMax)
-    {
-        var handler = new SocketsHttpHandler
+    private static GrpcChannel CreateChannel(string host, string address, int port, TlsCredentials? credentials, int? responseBytesMax) =>
+        new MemberChannel(new($"{(credentials is null ? "http" : "https")}://{host}:{port}"))
         {
+            Address = address,
+            ReadTls = () => credentials!.ForClient(),
             ConnectTimeout = TimeSpan.FromSeconds(2),
-            // Close idle connections early: there can be 1,000 clusters, and a cluster in a steady state is queried only every few minutes.
-            PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
-            // The hash of a large store has a distant deadline. Without pings, a failed node would block the upgrade until then.
-            KeepAlivePingDelay = TimeSpan.FromSeconds(15),
-            KeepAlivePingTimeout = TimeSpan.FromSeconds(15),
-            KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-            UseProxy = false,
-            UseCookies = false,
-            ConnectCallback = (_, token) => HostDialer.ConnectAsync(address, port, token),
-        };
-        if (credentials is not null)
-            handler.SslOptions = credentials.ForClient();
-        return GrpcChannel.ForAddress(
-            $"{(credentials is null ? "http" : "https")}://{host}:{port}",
-            new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = responseBytesMax });
-    }
+            ResponseBytesMax = responseBytesMax,
+        }.Open();
 }

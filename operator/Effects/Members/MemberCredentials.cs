@@ -4,7 +4,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Raft.Protocol.Connections;
+using Raft.Client.Connections;
 
 namespace Raft.Operator.Effects.Members;
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
-using k8s.Models;
 using Raft.AgentApi;
+using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
-using Raft.Protocol;
+using k8s.Models;
 
 namespace Raft.Operator.Plugin.Commands;
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
+using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Plugin.Runtime;
-using Raft.Protocol;
 
 namespace Raft.Operator.Plugin.Commands;
 

@@ -4,6 +4,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.Client;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Access;
 using Raft.Operator.Plugin.Runtime;
@@ -67,8 +68,7 @@ internal static class KeyCommands
         {
             Print(call, await tunnel.Client.Keys.PutAsync(new() { Key = Text(words[0]), Value = value }, options), [Text("OK")]);
         }
-        catch (RpcException error) when (error.StatusCode == StatusCode.ResourceExhausted
-            && error.Status.Detail.Contains("space exceeded", StringComparison.Ordinal))
+        catch (RpcException error) when (error.IsNoSpace())
         {
             throw new PluginException($"{error.Status.Detail}; {await ExplainNoSpaceAsync(call, cluster, words[0])}");
         }

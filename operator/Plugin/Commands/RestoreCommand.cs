@@ -2,11 +2,11 @@
 
 using System.CommandLine;
 using System.Text.RegularExpressions;
-using k8s.Models;
+using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Planning;
 using Raft.Operator.Plugin.Runtime;
-using Raft.Protocol;
+using k8s.Models;
 
 namespace Raft.Operator.Plugin.Commands;
 

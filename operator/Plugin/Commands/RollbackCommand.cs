@@ -4,12 +4,12 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using k8s.Models;
 using Raft.AgentApi;
+using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
-using Raft.Protocol;
+using k8s.Models;
 
 namespace Raft.Operator.Plugin.Commands;
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
-using k8s;
+using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Plugin.Runtime;
-using Raft.Protocol;
 using Spectre.Console;
+using k8s;
 
 namespace Raft.Operator.Plugin.Commands;
 

@@ -4,11 +4,11 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
-using k8s.Models;
+using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Plugin.Runtime;
-using Raft.Protocol;
 using Raft.Protocol.V1;
+using k8s.Models;
 using Command = System.CommandLine.Command;
 
 namespace Raft.Operator.Plugin.Commands;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
-using Raft.Protocol;
+using Raft.Client.Commands;
 
 namespace Raft.Operator.Plugin.Runtime;
 

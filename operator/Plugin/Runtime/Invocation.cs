@@ -4,12 +4,12 @@ using System.CommandLine;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using k8s;
-using k8s.Models;
+using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Extensions.CustomResources;
 using Raft.Operator.Planning.Reporting;
-using Raft.Protocol;
+using k8s;
+using k8s.Models;
 
 namespace Raft.Operator.Plugin.Runtime;
 

@@ -2,7 +2,7 @@
 
 using System.CommandLine;
 using Grpc.Core;
-using k8s.Models;
+using Raft.Client;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Access;
 using Raft.Operator.Effects.Members;
@@ -10,6 +10,7 @@ using Raft.Operator.Effects.Observation;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Certificates;
 using Raft.Operator.Planning.Observation;
+using k8s.Models;
 
 namespace Raft.Operator.Plugin.Runtime;
 
@@ -123,8 +124,8 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
     public async Task<CallOptions> AuthenticateAsync(CancellationToken stop)
     {
         var options = new CallOptions([], cancellationToken: stop);
-        if (Login is var (user, password))
-            options.Headers!.Add("token", (await Client.Auth.AuthenticateAsync(new() { Name = user, Password = password }, options)).Token);
+        if (Login is { } login)
+            await new PasswordLogin(() => login).AddTokenAsync(options.Headers!, Client.Auth, stop);
         return options;
     }
 

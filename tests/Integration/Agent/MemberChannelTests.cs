@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Raft.Agent.Members;
 using Raft.Agent.Tests.Stores;
+using Raft.AgentApi;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
 
@@ -21,8 +22,8 @@ public sealed class MemberChannelTests
         await using var cluster = await LocalCluster.StartAsync(
             size: 1, $"--cert-file={folder}/member.crt", $"--key-file={folder}/member.key", $"--trusted-ca-file={trusted}");
         var port = cluster.Members[0].ClientPort;
-        using var channel = MemberChannel.Create(new("a", $"https://localhost:{port}", "127.0.0.1"), folder);
-        using var wrongName = MemberChannel.Create(new("a", $"https://127.0.0.2:{port}", "127.0.0.1"), folder);
+        using var channel = new MemberAccess([], folder).Open(new("a", $"https://localhost:{port}", "127.0.0.1"));
+        using var wrongName = new MemberAccess([], folder).Open(new("a", $"https://127.0.0.2:{port}", "127.0.0.1"));
 
         await Assert.ThrowsAsync<RpcException>(() => CallAsync(channel, issuer: former, trust: authority));
         await Assert.ThrowsAsync<RpcException>(() => CallAsync(channel, issuer: authority, trust: former));

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Agent.Members;
 using Raft.Agent.Tests.Harness;
+using Raft.AgentApi;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
 
@@ -62,7 +63,7 @@ public sealed class SmokeTests : IDisposable
         authority.Issue(folder, "member");
         await File.WriteAllTextAsync($"{folder}/ca.crt", authority.Certificate.ExportCertificatePem());
         await using var cluster = await LocalCluster.StartAsync(1, $"--cert-file={folder}/member.crt", $"--key-file={folder}/member.key");
-        using var channel = MemberChannel.Create(new("a", cluster.Endpoints), folder);
+        using var channel = new MemberAccess([], folder).Open(new("a", cluster.Endpoints));
         var auth = new Auth.AuthClient(channel);
         await auth.UserAddAsync(new() { Name = "root", Password = "secret" });
         await auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
@@ -94,7 +95,7 @@ public sealed class SmokeTests : IDisposable
     /// <summary>Uses a new channel, because one that has seen the member fail waits before it reconnects.</summary>
     private static async Task<string> GetAsync(LocalMember member)
     {
-        using var channel = MemberChannel.Create(new(member.Name, member.ClientUrl), tlsDirectory: null);
+        using var channel = new MemberAccess([], null).Open(new(member.Name, member.ClientUrl));
         return Assert.Single((await new KV.KVClient(channel).RangeAsync(new() { Key = Key })).Kvs).Value.ToStringUtf8();
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Globalization;
+using Raft.Client.Commands;
 using Raft.Operator.Host.Tests.Kubernetes;
 using Raft.Processes;
-using Raft.Protocol;
 
 namespace Raft.Operator.Host.Tests;
 

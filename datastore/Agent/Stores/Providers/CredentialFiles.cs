@@ -3,12 +3,20 @@
 namespace Raft.Agent.Stores.Providers;
 
 /// <summary>A mounted Secret. Providers read it for each request, so that rotated credentials take effect without a restart.</summary>
-internal sealed class CredentialFiles(string directory)
+/// <param name="find">Returns the value of a key, or null.</param>
+internal sealed class CredentialFiles(Func<string, string?> find)
 {
+    public CredentialFiles(string directory)
+        : this(key => FindFile(directory, key))
+    {
+    }
+
     public string Read(string key) =>
         Find(key) ?? throw new ObjectStoreException(StoreFailure.AccessDenied, $"the Secret does not exist or has no key '{key}'");
 
-    public string? Find(string key)
+    public string? Find(string key) => find(key);
+
+    private static string? FindFile(string directory, string key)
     {
         try
         {

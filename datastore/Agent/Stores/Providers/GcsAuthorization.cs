@@ -44,7 +44,8 @@ internal sealed class GcsAuthorization(CredentialFiles? secret, Uri endpoint, Ht
         }
         catch (InvalidOperationException exception)
         {
-            throw new ObjectStoreException(StoreFailure.AccessDenied, "the pod has no Google Cloud identity", exception);
+            throw new ObjectStoreException(
+                StoreFailure.AccessDenied, "no Google Cloud identity was found; provide the key of a service account", exception);
         }
     }
 

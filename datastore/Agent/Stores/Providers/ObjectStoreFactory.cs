@@ -25,7 +25,9 @@ internal static class ObjectStoreFactory
 
     public static IStoreProvider CreateProvider(StoreSettings settings)
     {
-        var secret = settings.CredentialsDirectory is { } directory ? new CredentialFiles(directory) : null;
+        var secret = settings.CredentialsDirectory is { } directory ? new CredentialFiles(directory)
+            : settings.FindCredential is { } find ? new CredentialFiles(find)
+            : null;
         if (secret is null)
         {
             CheckTokenRecipient(settings.Gcs?.Endpoint, "gcs.endpoint", GoogleDomains);

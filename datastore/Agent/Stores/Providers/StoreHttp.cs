@@ -2,7 +2,7 @@
 
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Raft.Protocol.Connections;
+using Raft.Client.Connections;
 
 namespace Raft.Agent.Stores.Providers;
 

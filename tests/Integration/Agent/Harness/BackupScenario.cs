@@ -23,7 +23,7 @@ internal sealed class BackupScenario : IAsyncDisposable
     private BackupScenario(LocalCluster cluster, TestBucket bucket, ulong clusterId)
     {
         (Cluster, Bucket, Location) = (cluster, bucket, new ClusterLocation("default", "sample", $"{clusterId:x}"));
-        _channels = [.. Members.Endpoints.Select(static endpoint => MemberChannel.Create(endpoint, tlsDirectory: null))];
+        _channels = [.. Members.Endpoints.Select(endpoint => Members.Open(endpoint))];
         Writers = new RecordingWriters(_channels);
     }
 

@@ -119,8 +119,8 @@ public sealed class MirrorTests
         var lost = new HashSet<(string Method, int Number)>();
         await Until.TrueAsync("an attempt loses no response", TimeSpan.FromMinutes(3), async () =>
         {
-            var target = new MirrorConnection(clusters.TargetCalls.Intercept(new ResponseLoss(lost)), null, Stop);
-            var attempt = new MirrorAttempt(clusters.Cutover, new(clusters.SourceCalls, null, Stop), target, _ => { }, NullLogger.Instance);
+            var target = new MirrorConnection(clusters.TargetCalls.Intercept(new ResponseLoss(lost)), Stop);
+            var attempt = new MirrorAttempt(clusters.Cutover, new(clusters.SourceCalls, Stop), target, _ => { }, NullLogger.Instance);
             var error = await Record.ExceptionAsync(() => attempt.RunAsync(Stop));
             Assert.True(error is null or TimeoutException, error?.ToString());
             return error is null;
@@ -188,7 +188,7 @@ public sealed class MirrorTests
         Assert.Equal(["a=1 0", "b= 0"], await ListAsync(clusters.TargetKeys, end: "r"));
 
         Task<MirrorWriter?> OpenAsync() => MirrorWriter.OpenAsync(
-            new(clusters.TargetCalls, null, Stop), () => Task.FromResult(new MirrorCheckpoint(MirrorCheckpoint.CurrentVersion, 5, "")));
+            new(clusters.TargetCalls, Stop), () => Task.FromResult(new MirrorCheckpoint(MirrorCheckpoint.CurrentVersion, 5, "")));
     }
 
     [Fact]
@@ -200,7 +200,7 @@ public sealed class MirrorTests
         await leases.LeaseGrantAsync(new() { ID = 7, TTL = 3600 });
         await clusters.PutAsync(["leased"], lease: 7);
         var attempt = new MirrorAttempt(
-            clusters.Cutover, new(clusters.SourceCalls, null, Stop), new(clusters.TargetCalls, null, Stop),
+            clusters.Cutover, new(clusters.SourceCalls, Stop), new(clusters.TargetCalls, Stop),
             progress =>
             {
                 if (progress.AppliedRevision > 0)

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.DependencyInjection;
+using Raft.Client.Commands;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
 
@@ -44,7 +45,7 @@ public sealed class LimitsTests
         Assert.True(await streams[0].ResponseStream.MoveNext(Stop));
 
         var load = await new Protocol.V1.Tenants.TenantsClient(channel).LoadAsync(new(), cancellationToken: Stop);
-        Assert.Matches(@"\n- +127.0.0.1 +\d+ +106 +\d+ +106 +[\d.]+ MiB", Protocol.TenantTables.Format(load));
+        Assert.Matches(@"\n- +127.0.0.1 +\d+ +106 +\d+ +106 +[\d.]+ MiB", TenantTables.Format(load));
         await Until.TrueAsync("the log names the client", () => member.Process!.Output.Contains("Refusing further streams of 127.0.0.1"));
         streams.ForEach(stream => stream.Dispose());
         await LocalCluster.WaitUntilAsync("streams are accepted again", member, async () =>

@@ -2,7 +2,7 @@
 
 using Google.Protobuf;
 using Grpc.Net.Client;
-using Raft.Protocol.Connections;
+using Raft.Client.Connections;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 

@@ -410,6 +410,39 @@ public sealed class AuthTests
     }
 
     [Fact]
+    public async Task A_signed_token_of_a_former_password_administers_nothing_while_the_version_is_held()
+    {
+        await using var cluster = new LocalCluster(ServerProgram.Raft, 1);
+        var (member, file) = (cluster.Members[0], Path.Combine(cluster.Folder, "secret"));
+        await File.WriteAllTextAsync(file, RandomNumberGenerator.GetHexString(64));
+        cluster.Start(member, "new", "--bcrypt-cost=4", "--hold-cluster-version", $"--auth-token=jwt,sign-method=HS256,priv-key={file}");
+        await cluster.WaitUntilReadyAsync();
+        var (root, auth) = (await EnableAsync(cluster, member), GetAuth(cluster, member));
+
+        await auth.RoleAddAsync(new() { Name = "app" }, root);
+        await auth.UserChangePasswordAsync(new() { Name = "root", Password = "new" }, root);
+
+        await AssertRejectedAsync(
+            StatusCode.InvalidArgument, "etcdserver: revision of auth store is old", auth.UserListAsync(new(), root).ResponseAsync);
+    }
+
+    [Fact]
+    public async Task A_connection_counts_for_the_user_who_has_logged_in_on_it()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, "--bcrypt-cost=4");
+        var member = cluster.Members[0];
+        await GetAuth(cluster, member).UserAddAsync(new() { Name = "alice", Password = "pw" });
+        var root = await EnableAsync(cluster, member);
+        using var http = new HttpClient();
+        using var content = new StringContent("""{"name":"alice","password":"pw"}""");
+
+        using var login = await http.PostAsync(new Uri(member.ClientUrl + "/v3/auth/authenticate"), content);
+
+        var load = await new Tenants.TenantsClient(cluster.GetChannel(member)).LoadAsync(new(), root);
+        Assert.Equal(1, load.Holdings.Single(static holding => holding.User == "alice").Connections);
+    }
+
+    [Fact]
     public async Task Signed_tokens_are_valid_until_their_password_changes()
     {
         using var key = RSA.Create(2048);

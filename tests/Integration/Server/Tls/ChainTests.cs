@@ -4,7 +4,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Raft.Protocol.Connections;
+using Raft.Client.Connections;
 
 namespace Raft.Server.Tests.Tls;
 

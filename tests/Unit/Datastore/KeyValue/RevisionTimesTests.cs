@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Client.Commands;
 using Raft.KeyValue.Writing;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.KeyValue.Tests.TestCommands;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
+using Raft.Client.Commands;
 using Raft.InMemory;
 using Raft.Protocol;
 using Raft.Protocol.V1;

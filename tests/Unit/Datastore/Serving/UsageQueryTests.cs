@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Client.Commands;
 using Raft.InMemory;
 using Raft.KeyValue.Reading;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.KeyValue.Tests.TestCommands;

@@ -2,7 +2,7 @@
 
 using System.Net;
 using System.Net.Sockets;
-using Raft.Protocol.Connections;
+using Raft.Client.Connections;
 
 namespace Raft.Transport.Tests;
 

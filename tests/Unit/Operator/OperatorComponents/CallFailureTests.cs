@@ -16,7 +16,7 @@ public sealed class CallFailureTests
     {
         using var closed = new Socket(SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        using var handler = new SocketsHttpHandler { ConnectCallback = Protocol.Connections.HostDialer.ConnectAsync, UseProxy = false };
+        using var handler = new SocketsHttpHandler { ConnectCallback = Client.Connections.HostDialer.ConnectAsync, UseProxy = false };
         var url = $"http://127.0.0.1:{((IPEndPoint)closed.LocalEndPoint!).Port}";
         using var channel = GrpcChannel.ForAddress(url, new() { HttpHandler = handler });
 

@@ -3,7 +3,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Raft.Protocol;
+namespace Raft.Client.Commands;
 
 /// <summary>Times as people type them, for both the kubectl plugin and the server's commands. Mistakes throw FormatException.</summary>
 public static partial class TimeArguments

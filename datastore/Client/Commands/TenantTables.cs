@@ -2,9 +2,10 @@
 
 using System.Globalization;
 using Google.Protobuf;
+using Raft.Protocol;
 using Raft.Protocol.V1;
 
-namespace Raft.Protocol;
+namespace Raft.Client.Commands;
 
 /// <summary>Presents the responses of <c>raft.v1.Tenants</c>, for both the kubectl plugin and the server's own command.</summary>
 public static class TenantTables
@@ -119,7 +120,7 @@ public static class TenantTables
 
     private static string Number(double number, string format = "0") => number.ToString(format, CultureInfo.InvariantCulture);
 
-    internal static string Table(string[] header, IEnumerable<string[]> rows)
+    public static string Table(string[] header, IEnumerable<string[]> rows)
     {
         var lines = rows.Prepend(header).ToList();
         var widths = header.Select((_, column) => lines.Max(line => line[column].Length)).ToList();

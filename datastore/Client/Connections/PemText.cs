@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
-namespace Raft.Protocol.Connections;
+namespace Raft.Client.Connections;
 
 /// <summary>
 /// Reads PEM files. Concatenating files from Windows leaves byte order marks between the blocks, after which .NET silently skips a block.

@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Raft.Protocol.V1;
 using Kind = Raft.Protocol.V1.KeyChanges.Types.Kind;
 
-namespace Raft.Protocol;
+namespace Raft.Client.Commands;
 
 /// <summary>A line of the history: similar changes from <c>Changes.Revision</c> to <paramref name="LastRevision"/>.</summary>
 public sealed record ChangeLine(KeyChanges Changes, long LastRevision);

@@ -3,7 +3,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Raft.Protocol.Connections;
+namespace Raft.Client.Connections;
 
 /// <summary>Connects to the first address of a host that responds (RFC 8305). .NET alone waits for each address to time out.</summary>
 public static class HostDialer

@@ -4,9 +4,10 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.Protocol;
 using Raft.Protocol.V1;
 
-namespace Raft.Protocol;
+namespace Raft.Client.Commands;
 
 /// <summary>Searches the history and presents the result, for both the kubectl plugin and the server's own command.</summary>
 public sealed class HistorySearch

@@ -3,7 +3,7 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Raft.Protocol.Connections;
+namespace Raft.Client.Connections;
 
 /// <summary>Reads the common name of a certificate.</summary>
 public static class CommonName

@@ -5,7 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Raft.Protocol.Connections;
+namespace Raft.Client.Connections;
 
 /// <summary>The certificates of a CA file. As in Go, each of them ends a chain, whereas .NET trusts only self-signed ones.</summary>
 /// <remarks>The platform builds the chains, and checks signatures and constraints. This class selects the faults that count.</remarks>

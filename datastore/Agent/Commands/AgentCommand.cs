@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.Security.Cryptography;
+using Raft.AgentApi;
+using Raft.Client.Commands;
+
+namespace Raft.Agent.Commands;
+
+/// <summary>The command line for people. Each command builds the same tasks as the operator.</summary>
+internal static class AgentCommand
+{
+    /// <summary>The exit code if a confirmation was declined, or a check has failed.</summary>
+    public const int Declined = 1;
+
+    /// <summary>The exit code if a local file cannot be read or written, as in <c>sysexits.h</c>.</summary>
+    private const int FileError = 74;
+
+    public static async Task<int> RunAsync(
+        string[] arguments, Func<string, string?> environment, TextWriter output, TextWriter error, CancellationToken stop)
+    {
+        // RootCommand would mistake ".Agent" in the name of the executable for a file extension.
+        var root = new Command("raft-agent", "Verified backups, point-in-time recovery and rollbacks.") { new HelpOption() };
+        foreach (var flag in ConnectionFlags.All.Concat(StoreFlags.All).Concat(Invocation.Flags))
+            root.Add(flag);
+        (Command Command, Func<Invocation, Task<int>> RunAsync)[] commands =
+        [
+            (BackupCommand.Create(), BackupCommand.RunAsync), (ArchiveCommand.Create(), ArchiveCommand.RunAsync),
+            (ListCommand.Create(), ListCommand.RunAsync), (VerifyCommand.Create(), VerifyCommand.RunAsync),
+            (RestoreCommand.Create(), RestoreCommand.RunAsync), (RollbackCommand.Create(), RollbackCommand.RunAsync),
+        ];
+        foreach (var (command, _) in commands)
+            root.Add(command);
+
+        var parsed = root.Parse(arguments.Length > 0 ? arguments : ["--help"], new() { ResponseFileTokenReplacer = null });
+        if (parsed.Action is HelpAction)
+            return parsed.Invoke(new() { Output = output, Error = error });
+
+        var (selected, runAsync) = Array.Find(commands, one => one.Command == parsed.CommandResult.Command);
+        var terminal = new Terminal(output, error, logsDetails: selected?.Name == ArchiveCommand.Name);
+        var call = new Invocation(parsed, environment, terminal, stop);
+        try
+        {
+            return parsed.Errors is [.., var mistake] ? throw new FormatException(mistake.Message) : await runAsync(call);
+        }
+        catch (Exception problem)
+        {
+            var (failure, code) = Explain(problem, stop.IsCancellationRequested, selected is null ? "" : $" {selected.Name}");
+            terminal.Say($"error: {failure.Message}");
+            if (parsed.Errors.Count == 0 && call.WritesJson)
+                terminal.WriteJson(new { Failure = failure });
+            return code;
+        }
+    }
+
+    private static (AgentFailure Failure, int ExitCode) Explain(Exception problem, bool isStopped, string command)
+    {
+        var failure = problem switch
+        {
+            _ when isStopped => new(AgentFailureReason.Interrupted, "The command was stopped before it had completed."),
+            FormatException or CryptographicException or FileNotFoundException or DirectoryNotFoundException => new(
+                AgentFailureReason.InvalidTask, $"{problem.Message.TrimEnd('.')}. 'raft-agent{command} --help' describes the flags."),
+            _ => problem.ToFailure(),
+        };
+        return failure.Reason switch
+        {
+            AgentFailureReason.InternalError when problem is IOException or UnauthorizedAccessException => (
+                failure with { Message = $"{problem.Message.TrimEnd('.')}. Check the permissions and the free space." }, FileError),
+            _ => (failure with { Message = $"{failure.Message.TrimEnd('.')}.{GetRemedy(failure.Reason)}" }, failure.ExitCode),
+        };
+    }
+
+    private static string GetRemedy(AgentFailureReason reason) => reason switch
+    {
+        AgentFailureReason.MemberUnavailable => " Check that a majority of the members is running, and --endpoints and the TLS flags.",
+        AgentFailureReason.MemberRejected => " The members must be raft-server; with authentication, --user or --cert needs the root role.",
+        AgentFailureReason.AccessDenied => " Check the credentials and the permissions for the store.",
+        AgentFailureReason.BucketMissing => " Create it, or correct --store.",
+        AgentFailureReason.StoreUnreachable => " Check --store, --store-endpoint and the credentials for the store.",
+        AgentFailureReason.KeyMissing => " Use --encryption-key-file or --previous-key-files.",
+        _ => "",
+    };
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.CommandLine;
+using Raft.Agent.Layout;
+using Raft.Agent.Members;
+using Raft.AgentApi;
+using Raft.Client;
+using Raft.Client.Commands;
+using Raft.Protocol.V1;
+
+namespace Raft.Agent.Commands;
+
+/// <summary>One run of a command: its flags and variables, and the way to run its tasks. Mistakes throw FormatException.</summary>
+internal sealed class Invocation(ParseResult parsed, Func<string, string?> environment, Terminal terminal, CancellationToken stop)
+{
+    /// <summary>Marks the backups and the log that the commands have written. No schedule of the operator can have this name.</summary>
+    public const string Schedule = "raft-agent:command";
+
+    private const string DefaultNamespace = "default", DefaultName = "raft";
+
+    private static readonly Option<string> Cluster =
+        Setting("cluster", "The cluster's folder in the store, as list prints it: NAME, GROUP/NAME or GROUP/NAME/ID.");
+
+    private static readonly Option<string> Scratch = Setting("scratch-dir", "Holds a copy of the data for a while. Default: /var/tmp.");
+
+    private static readonly Option<string> Format =
+        new Option<string>("--output", "-o", "--write-out", "-w") { Description = "The format of the result.", Recursive = true }
+            .AcceptOnlyFromAmong("simple", "table", "json");
+
+    public static IEnumerable<Option> Flags => [Cluster, Scratch, Format];
+
+    public Terminal Terminal => terminal;
+
+    public CancellationToken Stop => stop;
+
+    public bool WritesJson => Get(Format) == "json";
+
+    public StoreSettings Store => field ??= StoreFlags.Read(this) ?? throw new FormatException("--store or RAFT_AGENT_STORE is missing");
+
+    public ConnectionFlags Connection => field ??= ConnectionFlags.Read(parsed, environment);
+
+    public MemberAccess Members => new([.. Connection.Urls.Select(static url => new AgentEndpoint(url.Authority, url.AbsoluteUri))])
+    {
+        Credentials = new(
+            Connection.Certificates.AuthorityFile, Connection.Certificates.CertificateFile, Connection.Certificates.KeyFile,
+            Connection.User),
+    };
+
+    /// <summary>The components of <c>--cluster</c>: the namespace, the name and the ID. Those that it omits are null.</summary>
+    private (string? Namespace, string? Name, string? Id) Selection => GetSetting(Cluster)?.Trim('/').Split('/') switch
+    {
+        null => default,
+        { Length: <= 3 } parts when parts.All(ObjectNames.IsComponent) =>
+            parts is [var name] ? (null, name, null) : (parts[0], parts[1], parts.ElementAtOrDefault(2)),
+        _ => throw new FormatException(
+            $"invalid --cluster '{GetSetting(Cluster)}': expected up to three names of letters, digits, . and -"),
+    };
+
+    /// <summary>Creates a flag for all commands that a variable can replace.</summary>
+    public static Option<string> Setting(string name, string description) =>
+        new($"--{name}") { Description = $"{description} Variable: {VariableOf(name)}.", Recursive = true };
+
+    public T? Get<T>(Option<T> flag) => parsed.GetValue(flag);
+
+    public T? Get<T>(Argument<T> argument) => parsed.GetValue(argument);
+
+    public string? GetSetting(Option<string> flag) => Get(flag) is [_, ..] text ? text : Variable(VariableOf(flag.Name[2..]));
+
+    /// <summary>Returns null for an empty variable too. A file from Windows leaves a carriage return in each value.</summary>
+    public string? Variable(string name) => environment(name)?.Trim() is [_, ..] text ? text : null;
+
+    /// <summary>The temporary directory often is in memory, and too small for a store.</summary>
+    public ScratchFolder CreateScratch() =>
+        new(GetSetting(Scratch) ?? Variable("TMPDIR") ?? (Directory.Exists("/var/tmp") ? "/var/tmp" : Path.GetTempPath()));
+
+    public BackupRepository OpenStore() => new TaskRunner(terminal).Open(Store);
+
+    /// <summary>Runs a task, and shows its progress.</summary>
+    /// <param name="activity">Such as "verifying".</param>
+    public Task<AgentResult> RunAsync(string activity, AgentTask task)
+    {
+        var transfer = "";
+        var runner = new TaskRunner(terminal)
+        {
+            OnTransfer = (bytes, total) => transfer = $": {100 * bytes / Math.Max(1, total)}% of {TenantTables.Bytes(total)}",
+        };
+        return terminal.ShowProgressAsync(Task.Run(() => runner.DispatchAsync(task, stop)), () => runner.Status switch
+        {
+            { Restore.Entries: > 0 and var entries } => $"{activity}: {entries} log entries",
+            { Rollback: { Stage: not RollbackStage.Restoring } report } => $"{activity}: {report.Done} keys",
+            _ => activity + transfer,
+        });
+    }
+
+    public void Print<T>(T json, string text)
+    {
+        if (WritesJson)
+            terminal.WriteJson(json);
+        else
+            terminal.Write(text);
+    }
+
+    /// <summary>Asks the running cluster for its ID and its log index, and returns the place for its backups.</summary>
+    public async Task<(ClusterLocation Cluster, ulong LogIndex)> ReadPositionAsync()
+    {
+        var (group, name, id) = Selection;
+        using var members = Members.OpenAll();
+        var position = await members.CallAsync(
+            member => new Archive.ArchiveClient(member).PositionAsync(new(), ClusterClient.Options.WithCancellationToken(stop)));
+        var cluster = new ClusterLocation(group ?? DefaultNamespace, name ?? DefaultName, $"{position.ClusterId:x}");
+        return id is null || id == cluster.ClusterId
+            ? (cluster, position.Applied.LogIndex)
+            : throw new FormatException($"--cluster names the ID {id}, but the members have the ID {cluster.ClusterId}");
+    }
+
+    /// <summary>Returns the clusters with backups in the store that <c>--cluster</c> permits, the most recent first.</summary>
+    public async Task<List<ClusterLocation>> FindClustersAsync(BackupRepository repository)
+    {
+        var (group, name, id) = Selection;
+        var stored = await StoreInventory.ListAsync(repository, group is null ? "" : ObjectNames.GetPrefix(group, name!), stop);
+        return [.. stored.Select(static one => one.Cluster)
+            .Where(one => one.Name == (name ?? one.Name) && one.ClusterId == (id ?? one.ClusterId))];
+    }
+
+    /// <summary>Selects the only cluster. The most recent of several could have been started empty by mistake.</summary>
+    public async Task<ClusterLocation> SelectClusterAsync(BackupRepository repository, string? backupId)
+    {
+        var found = await FindClustersAsync(repository);
+        if (backupId is not null)
+        {
+            found = await found.ToAsyncEnumerable().Where(async (cluster, token) =>
+                await new BackupFolder(repository, new(cluster, backupId)).FindManifestAsync(token) is not null).ToListAsync(stop);
+        }
+
+        return found switch
+        {
+            [var only] => only,
+            [] => throw new AgentException(
+                AgentFailureReason.BackupMissing,
+                $"{repository.Store.GetUri("")} has no backup{(backupId is null ? "" : $" {backupId}")}. Check --store and --cluster, "
+                + "and see 'raft-agent list'."),
+            _ => throw new AgentException(
+                AgentFailureReason.InvalidTask,
+                $"The store has backups of several clusters, the most recent first: {string.Join(", ", found)}. Compare them with "
+                + "'raft-agent list', and select one with --cluster."),
+        };
+    }
+
+    private static string VariableOf(string flag) => $"RAFT_AGENT_{flag.ToUpperInvariant().Replace('-', '_')}";
+}

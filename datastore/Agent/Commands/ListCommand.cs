@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.CommandLine;
+using Raft.Agent.Layout;
+using Raft.AgentApi;
+using Raft.Client.Commands;
+
+namespace Raft.Agent.Commands;
+
+/// <summary>Shows the contents of a store. It needs no running cluster.</summary>
+internal static class ListCommand
+{
+    private static readonly Option<string> AgeMax = new("--max-age")
+    {
+        Description = "Exit with 1 unless the most recent cluster has a verified backup that is younger than this, such as 26h.",
+    };
+
+    public static Command Create() => new("list", "Show the backups, and the times that can be restored.") { AgeMax };
+
+    public static async Task<int> RunAsync(Invocation call)
+    {
+        TimeSpan? ageMax = call.Get(AgeMax) is { } text ? TimeArguments.ParseDuration(text) : null;
+        using var repository = call.OpenStore();
+        List<ListedCluster> clusters = [];
+        foreach (var cluster in await call.FindClustersAsync(repository))
+            clusters.Add(await ReadAsync(repository, cluster, call.Stop));
+
+        call.Print(
+            new { Clusters = clusters },
+            clusters.Count == 0 ? $"{repository.Store.GetUri("")} has no backups." : string.Join("\n\n", clusters.Select(Format)));
+        if (ageMax is null || clusters.FirstOrDefault()?.LastVerifiedAgeSeconds <= ageMax.Value.TotalSeconds)
+            return 0;
+        call.Terminal.Say($"error: No verified backup is younger than {call.Get(AgeMax)}. Check the runs of 'raft-agent backup'.");
+        return AgentCommand.Declined;
+    }
+
+    private static async Task<ListedCluster> ReadAsync(BackupRepository repository, ClusterLocation cluster, CancellationToken stop)
+    {
+        var catalog = await BackupCatalog.ReadAsync(repository, cluster, previous: null, stop);
+        var archive = await LogArchive.ReadAsync(repository, cluster, stop);
+        var verified = catalog.Backups.FirstOrDefault(static backup => backup.Integrity == BackupIntegrity.Verified)?.Manifest.StartedAt;
+        var readable =
+            from backup in catalog.Backups
+            let manifest = backup.Manifest
+            select new ListedBackup(backup.Location.BackupId, manifest.CompletedAt, $"{backup.Integrity}")
+            {
+                Revision = manifest.Revision,
+                Keys = manifest.Hashes[0].Keys,
+                StoredBytes = manifest.Data.StoredBytes,
+            };
+        var unreadable =
+            catalog.Unreadable.Select(static one => new ListedBackup(one.Location.BackupId, one.StoredAt, $"{one.Failure.Reason}"));
+        var age = (long?)(DateTimeOffset.UtcNow - verified)?.TotalSeconds;
+        return new($"{cluster}", age, FindPeriods(catalog, archive), [.. readable, .. unreadable]);
+    }
+
+    /// <summary>Each chain covers the times from its oldest backup to its head. Concurrent archivers can write overlapping ones.</summary>
+    private static List<Period> FindPeriods(BackupCatalog catalog, LogArchive archive)
+    {
+        List<Period> periods = [];
+        var covered =
+            from chain in archive.Chains
+            let start = chain.SelectBases(catalog.Backups).LastOrDefault()?.Manifest.CompletedAt
+            where start <= chain.Head?.CompleteAt
+            orderby start
+            select new Period(start!.Value, chain.Head!.CompleteAt!.Value);
+        foreach (var period in covered)
+        {
+            if (periods is not [.., var last] || period.From > last.To)
+                periods.Add(period);
+            else if (period.To > last.To)
+                periods[^1] = last with { To = period.To };
+        }
+
+        return periods;
+    }
+
+    private static string Format(ListedCluster cluster)
+    {
+        var periods = cluster.Restorable.Select(static period => $"from {Terminal.Format(period.From)} to {Terminal.Format(period.To)}");
+        var backups = TenantTables.Table(
+            ["BACKUP", "COMPLETED", "REVISION", "KEYS", "SIZE", "STATE"],
+            cluster.Backups.Select(static backup => new[]
+            {
+                backup.Id, Terminal.Format(backup.CompletedAt), Terminal.Format(backup.Revision), Terminal.Format(backup.Keys),
+                backup.StoredBytes is { } bytes ? TenantTables.Bytes(bytes) : "-", backup.State,
+            }));
+        var times = string.Join(", ", periods.DefaultIfEmpty("only those of the backups"));
+        return $"Cluster {cluster.Cluster}\nRestorable times: {times}\n{backups}";
+    }
+
+    /// <param name="LastVerifiedAgeSeconds">The age of the data in the newest verified backup, or null if there is none.</param>
+    private sealed record ListedCluster(string Cluster, long? LastVerifiedAgeSeconds, List<Period> Restorable, List<ListedBackup> Backups);
+
+    private sealed record Period(DateTimeOffset From, DateTimeOffset To);
+
+    /// <param name="State">The result of the verification, or why the manifest cannot be read.</param>
+    private sealed record ListedBackup(string Id, DateTimeOffset CompletedAt, string State)
+    {
+        public long? Revision { get; init; }
+
+        public long? Keys { get; init; }
+
+        public long? StoredBytes { get; init; }
+    }
+}

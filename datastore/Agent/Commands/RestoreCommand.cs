@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.CommandLine;
+using Raft.AgentApi;
+
+namespace Raft.Agent.Commands;
+
+/// <summary>Resolves a target once, and writes its state to a file from which all members of a new cluster are restored.</summary>
+internal static class RestoreCommand
+{
+    /// <summary>As the operator's: more revisions than the old cluster can have reached after the target.</summary>
+    private const long DefaultBump = 1_000_000_000, BumpMax = 1_000_000_000_000;
+
+    private static readonly Argument<string> File = new("FILE") { Description = "The snapshot file to create." };
+
+    private static readonly Option<string> Backup = new("--backup") { Description = "Restore exactly this backup, without the log." };
+    private static readonly Option<long?> LogIndex = new("--log-index") { Description = "The last log entry to restore." };
+
+    private static readonly Option<long> Bump = new("--bump-revision")
+    {
+        Description = "Added to the revision, so that watchers notice the restore. 0 keeps the revision and the history.",
+        DefaultValueFactory = static _ => DefaultBump,
+    };
+
+    public static Command Create() =>
+        new("restore", "Create the data of a new cluster from the latest state, a time, a revision or a backup.")
+        {
+            File, TargetFlags.Time, TargetFlags.Revision, LogIndex, Backup, Bump,
+        };
+
+    public static async Task<int> RunAsync(Invocation call)
+    {
+        var (path, id, bump) = (ReadPath(call), call.Get(Backup), call.Get(Bump));
+        var target = (TargetFlags.Read(call), call.Get(LogIndex), id) switch
+        {
+            (var point, null, null) => point,
+            (null, > 0 and var index, null) => new(LogIndex: index),
+            (null, null, _) => null,
+            _ => throw new FormatException("give only one of --to, --revision, --backup, and --log-index with a positive number"),
+        };
+        if (bump is < 0 or > BumpMax)
+            throw new FormatException($"--bump-revision must be between 0 and {BumpMax}");
+
+        using var repository = call.OpenStore();
+        var cluster = await call.SelectClusterAsync(repository, id);
+        RestoreOrigin origin = id is null
+            ? new RestoreOrigin.NewestBackup(target ?? RecoveryPoint.Latest, cluster.Namespace, cluster.Name, cluster.ClusterId)
+            : new RestoreOrigin.NamedBackup(new(cluster, id));
+        var task = new RestoreTask(call.Store, origin, new([]), ClusterId: 0, MemberId: 0, bump) { SnapshotFile = path };
+        var result = (await call.RunAsync("restoring", task)).Restore!;
+        call.Print(
+            new { File = path, Restore = result },
+            $"{path} has the state of revision {result.Revision - bump}, from {result.Uri}. The new cluster starts at revision "
+            + $"{result.Revision}.\nCopy this file to each member, and run 'raft-server snapshot restore' there.");
+        return 0;
+    }
+
+    private static string ReadPath(Invocation call) => call.Get(File) switch
+    {
+        null or "" => throw new FormatException("FILE is empty"),
+        ['-', ..] flag => throw new FormatException($"unknown flag {flag}"),
+        var given when Path.Exists(given) => throw new FormatException($"{given} exists, and a restore overwrites nothing"),
+        var given when !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(given))) =>
+            throw new FormatException($"the folder of {given} does not exist"),
+        var given => Path.GetFullPath(given),
+    };
+}

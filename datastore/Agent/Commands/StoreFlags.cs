@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.CommandLine;
+using Amazon.Runtime.CredentialManagement;
+using Raft.AgentApi;
+
+namespace Raft.Agent.Commands;
+
+/// <summary>Builds the settings of a store from its URL and from the variables that the provider's own tools read.</summary>
+internal static class StoreFlags
+{
+    private const string Forms = "a folder, s3://BUCKET/PATH, gs://BUCKET/PATH or azure://CONTAINER/PATH";
+
+    private static readonly Option<string> Store = Invocation.Setting("store", $"The backups: {Forms}.");
+    private static readonly Option<string> Endpoint = Invocation.Setting("store-endpoint", "URL of an S3 store or an Azure account.");
+    private static readonly Option<string> Authority = Invocation.Setting("store-cacert", "File with the CA certificates of the store.");
+    private static readonly Option<string> Key = Invocation.Setting("encryption-key-file", "Encrypts the backups: openssl rand -hex 32.");
+    private static readonly Option<string> OldKeys = Invocation.Setting("previous-key-files", "Comma-separated keys of older backups.");
+
+    public static IEnumerable<Option> All => [Store, Endpoint, Authority, Key, OldKeys];
+
+    /// <summary>Returns null if no store is given.</summary>
+    public static StoreSettings? Read(Invocation call)
+    {
+        if (call.GetSetting(Store) is not { } text)
+            return null;
+
+        var (scheme, rest) = text.Split("://", 2) is [var first, var second] ? (first.ToUpperInvariant(), second) : ("FILE", text);
+        var (bucket, endpoint) = (rest.Split('/')[0], call.GetSetting(Endpoint));
+        var remote = new StoreSettings { Prefix = rest[bucket.Length..], CaFile = call.GetSetting(Authority) };
+        var settings = (scheme, bucket) switch
+        {
+            ("FILE", _) when rest.Length > 0 => new() { Volume = new(Path.GetFullPath(rest)) },
+            ("S3", [_, ..]) =>
+                remote with { S3 = ReadS3(call, bucket, endpoint), CaFile = remote.CaFile ?? call.Variable("AWS_CA_BUNDLE") },
+            ("GS", [_, ..]) when endpoint is null => remote with { Gcs = new(bucket) },
+            ("GS", [_, ..]) => throw new FormatException("--store-endpoint does not apply to gs://"),
+            ("AZURE", [_, ..]) => AddAzure(call, remote, bucket, endpoint),
+            _ => throw new FormatException($"invalid --store '{text}': expected {Forms}"),
+        };
+        return settings with { Encryption = ReadKeys(call) };
+    }
+
+    /// <summary>The SDK finds the credentials itself.</summary>
+    private static S3Settings ReadS3(Invocation call, string bucket, string? endpoint) => new(bucket)
+    {
+        Endpoint = endpoint ?? call.Variable("AWS_ENDPOINT_URL_S3") ?? call.Variable("AWS_ENDPOINT_URL") ?? FindProfile(call)?.EndpointUrl,
+        Region = call.Variable("AWS_REGION") ?? call.Variable("AWS_DEFAULT_REGION") ?? FindProfile(call)?.Region?.SystemName,
+    };
+
+    private static CredentialProfile? FindProfile(Invocation call) =>
+        new CredentialProfileStoreChain().TryGetProfile(call.Variable("AWS_PROFILE") ?? "default", out var profile) ? profile : null;
+
+    private static StoreSettings AddAzure(Invocation call, StoreSettings settings, string container, string? endpoint)
+    {
+        var hasSecret = (call.Variable(StoreSecretKeys.AzureAccountKey) ?? call.Variable(StoreSecretKeys.AzureSasToken)) is not null;
+        var url = (endpoint, call.Variable("AZURE_STORAGE_ACCOUNT")) switch
+        {
+            (null, { } account) => $"https://{account}.blob.core.windows.net",
+            (null, null) => throw new FormatException("azure:// needs AZURE_STORAGE_ACCOUNT or --store-endpoint"),
+            _ when hasSecret => endpoint,
+            _ => throw new FormatException("azure:// with --store-endpoint needs AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN"),
+        };
+        return settings with { Azure = new(url, container), FindCredential = hasSecret ? call.Variable : null };
+    }
+
+    private static EncryptionSettings? ReadKeys(Invocation call)
+    {
+        var previous = call.GetSetting(OldKeys)?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
+        if (call.GetSetting(Key) is not { } key)
+            return previous.Length == 0 ? null : throw new FormatException("--previous-key-files needs --encryption-key-file");
+        return previous.Prepend(key).FirstOrDefault(static file => !File.Exists(file)) is { } missing
+            ? throw new FormatException($"the key file '{missing}' does not exist, or cannot be reached")
+            : new(key, previous);
+    }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Net.Client;
+using Raft.AgentApi;
+using Raft.Client;
+
+namespace Raft.Agent.Members;
+
+/// <summary>Turns the members in a task into connections.</summary>
+internal static class MemberChannels
+{
+    /// <param name="userDirectory">A directory with the files <c>username</c> and <c>password</c>.</param>
+    public static GrpcChannel Open(this MemberAccess access, AgentEndpoint endpoint, string? userDirectory = null) =>
+        Describe(access, endpoint, CreateLogin(access, userDirectory)).Open();
+
+    public static ClusterClient OpenAll(this MemberAccess access)
+    {
+        var login = CreateLogin(access, directory: null);
+        return new([.. access.Endpoints.Select(endpoint => Describe(access, endpoint, login))]);
+    }
+
+    private static MemberChannel Describe(MemberAccess access, AgentEndpoint endpoint, PasswordLogin? login) =>
+        MemberChannel.ParseUrl(endpoint.Url) is { } url
+            ? new(url) { Address = endpoint.Address, ReadTls = () => FindCertificates(access).Read(), Login = login }
+            : throw new AgentException(
+                AgentFailureReason.InvalidTask, $"Invalid URL '{endpoint.Url}': expected http://host:port or https://host:port.");
+
+    private static ClientCertificates FindCertificates(MemberAccess access) => access.Credentials is { } given
+        ? new(given.AuthorityFile, given.CertificateFile, given.KeyFile)
+        : ClientCertificates.In(access.TlsDirectory);
+
+    private static PasswordLogin? CreateLogin(MemberAccess access, string? directory)
+    {
+        return directory is not null ? new(() => (Read("username"), Read("password")))
+            : access.Credentials?.User is { } user ? new(() => user)
+            : null;
+
+        string Read(string name) => File.ReadAllText(Path.Combine(directory, name)).TrimEnd('\r', '\n');
+    }
+}

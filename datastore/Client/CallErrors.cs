@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net.Sockets;
+using Grpc.Core;
+
+namespace Raft.Client;
+
+/// <summary>The meaning of a member's errors. etcd's API gives many of them the same code, so only their text tells them apart.</summary>
+public static class CallErrors
+{
+    /// <summary>Whether a later attempt can succeed. A write may have taken effect all the same.</summary>
+    public static bool IsTemporary(this RpcException error) => error.IsMemberDown() || error.IsBusy() || error.IsLoggedOut();
+
+    /// <summary>Whether another member may serve the request.</summary>
+    public static bool IsMemberDown(this RpcException error) =>
+        error.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal or StatusCode.DataLoss;
+
+    /// <summary>Whether the member has refused the request because of other requests.</summary>
+    public static bool IsBusy(this RpcException error) =>
+        error.StatusCode == StatusCode.ResourceExhausted && (error.Says("too many requests") || error.Says("retry later"));
+
+    /// <summary>Whether the request had no effect, and needs a new login.</summary>
+    public static bool IsLoggedOut(this RpcException error) =>
+        error.Says("etcdserver: invalid auth token") || error.Says("etcdserver: revision of auth store is old");
+
+    public static bool IsAuthenticationOff(this RpcException error) => error.Says("etcdserver: authentication is not enabled");
+
+    public static bool IsCompacted(this RpcException error) => error.StatusCode == StatusCode.OutOfRange && error.Says("compacted");
+
+    /// <summary>Whether a write would succeed in smaller parts.</summary>
+    public static bool IsTooLarge(this RpcException error) =>
+        error.StatusCode == StatusCode.ResourceExhausted && error.Says("smaller ranges");
+
+    /// <summary>Whether the store, a quota or the volumes are full.</summary>
+    public static bool IsNoSpace(this RpcException error) => error.Says("database space exceeded");
+
+    public static bool IsLeaseMissing(this RpcException error) => error.Says("etcdserver: requested lease not found");
+
+    /// <summary>Whether the user or the role that a request adds exists already.</summary>
+    public static bool IsNameTaken(this RpcException error) => error.Says(" name already exists");
+
+    /// <summary>Returns why a connection has failed, or null if the member has answered.</summary>
+    /// <remarks>gRPC's own text lists a chain of exception types. Only the innermost cause helps a user.</remarks>
+    public static string? DescribeConnection(this RpcException error) => error.Status.DebugException?.GetBaseException() switch
+    {
+        SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "the member does not listen yet, or has stopped",
+        HttpIOException or SocketException { SocketErrorCode: SocketError.ConnectionReset } => "the member has closed the connection",
+        OperationCanceledException or TimeoutException => "the member has not responded in time",
+        var cause => cause?.Message.TrimEnd('.'),
+    };
+
+    private static bool Says(this RpcException error, string text) => error.Status.Detail.Contains(text, StringComparison.Ordinal);
+}
