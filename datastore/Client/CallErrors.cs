@@ -5,7 +5,7 @@ using Grpc.Core;
 
 namespace Raft.Client;
 
-/// <summary>The meaning of a member's errors. etcd's API gives many of them the same code, so only their text tells them apart.</summary>
+/// <summary>The meaning of a member's errors. etcd's API gives many of them the same code, so only their texts differ.</summary>
 public static class CallErrors
 {
     /// <summary>Whether a later attempt can succeed. A write may have taken effect all the same.</summary>
@@ -44,7 +44,8 @@ public static class CallErrors
     public static string? DescribeConnection(this RpcException error) => error.Status.DebugException?.GetBaseException() switch
     {
         SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "the member does not listen yet, or has stopped",
-        HttpIOException or SocketException { SocketErrorCode: SocketError.ConnectionReset } => "the member has closed the connection",
+        HttpIOException or ObjectDisposedException or SocketException { SocketErrorCode: SocketError.ConnectionReset } =>
+            "the member has closed the connection",
         OperationCanceledException or TimeoutException => "the member has not responded in time",
         var cause => cause?.Message.TrimEnd('.'),
     };

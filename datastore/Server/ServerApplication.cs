@@ -97,7 +97,13 @@ internal static class ServerApplication
                 options, DescriptorLimits.Detected.ClientConnections, () => writes.Waiting, TimeProvider.System,
                 provider.GetRequiredService<ILogger<CallerAccounts>>());
         });
-        services.AddSingleton<CallLimiter>();
+        services.AddSingleton(static provider =>
+        {
+            var (callers, host) = (provider.GetRequiredService<CallerAuthenticator>(), provider.GetRequiredService<MemberHost>());
+            return new CallLimiter(
+                provider.GetRequiredService<CallerAccounts>(),
+                (context, acceptsCertificate) => callers.FindUser(host.Running, context, acceptsCertificate));
+        });
         services.AddSingleton<RequestBudget>();
         services.AddSingleton<MetadataAdmission>();
         var responses = new ResponseBudget(TimeProvider.System, options.Memory.ResponseBytes, options.Memory.SingleResponseBytes);

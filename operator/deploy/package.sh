@@ -33,7 +33,8 @@ cp artifacts/charts/*.tgz "$packages"
 
 with_progress 'compiling the server' dotnet publish datastore/Server -c Release -p:ForImage=true --output "$work/$name" --nologo -v quiet
 ln -s Raft.Server "$work/$name/raft-server"
-with_progress 'compiling the agent' dotnet publish datastore/Agent -c Release -p:ForImage=true --output "$work/$name/agent" --nologo -v quiet
+with_progress 'compiling the agent' \
+  dotnet publish datastore/Agent -c Release -p:ForImage=true --output "$work/$name/agent" --nologo -v quiet
 ln -s agent/Raft.Agent "$work/$name/raft-agent"
 cp LICENSE NOTICE docs/examples/*.service docs/examples/*.timer "$work/$name"
 tar -C "$work" --owner=0 --group=0 --mode=u+w,go-w,a+rX --sort=name -czf "$packages/$name.tar.gz" "$name"

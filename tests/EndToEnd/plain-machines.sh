@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Follows docs/how-to/back-up-plain-machines.md with the unpacked archive, MinIO and a kube-apiserver: outside the checkout, and without the
-# SDK. Each machine is a folder and a loopback address, and functions stand in for systemd, with the commands and files of the real units.
+# SDK. Each machine is a folder and a loopback address, and functions replace systemd, with the commands and files of the real units.
 #   plain-machines.sh [ARCHIVE]   default: the one in artifacts/packages, which `make package` builds
 set -euo pipefail
 
@@ -86,7 +86,10 @@ issue() {
     -addext "subjectAltName=IP:$net.1,IP:$net.2,IP:$net.3" -addext basicConstraints=CA:FALSE 2> /dev/null
 }
 
-api() { curl -fsS --cacert "$pki/ca.crt" -H 'Authorization: Bearer admin' -H 'Content-Type: application/json' "https://$net.1:6443$1" "${@:2}"; }
+api() {
+  curl -fsS --cacert "$pki/ca.crt" -H 'Authorization: Bearer admin' -H 'Content-Type: application/json' "https://$net.1:6443$1" "${@:2}"
+}
+
 create() { api /api/v1/namespaces/shop/configmaps --data "{\"metadata\": {\"name\": \"$1\"}}" > /dev/null; }
 has_names() { [ "$(api /api/v1/namespaces/shop/configmaps | jq -r '[.items[].metadata.name] | join(" ")')" = "$1" ]; }
 now() { date -u +%FT%T.%3NZ; }

@@ -22,13 +22,13 @@ internal static class AgentCommand
     {
         // RootCommand would mistake ".Agent" in the name of the executable for a file extension.
         var root = new Command("raft-agent", "Verified backups, point-in-time recovery and rollbacks.") { new HelpOption() };
-        foreach (var flag in ConnectionFlags.All.Concat(StoreFlags.All).Concat(Invocation.Flags))
+        foreach (var flag in ConnectionFlags.All.Concat(StoreFlags.All).Concat(CommandContext.Flags))
             root.Add(flag);
-        (Command Command, Func<Invocation, Task<int>> RunAsync)[] commands =
+        (Command Command, Func<CommandContext, Task<int>> RunAsync)[] commands =
         [
-            (BackupCommand.Create(), BackupCommand.RunAsync), (ArchiveCommand.Create(), ArchiveCommand.RunAsync),
+            (TakeBackupCommand.Create(), TakeBackupCommand.RunAsync), (ArchiveCommand.Create(), ArchiveCommand.RunAsync),
             (ListCommand.Create(), ListCommand.RunAsync), (VerifyCommand.Create(), VerifyCommand.RunAsync),
-            (RestoreCommand.Create(), RestoreCommand.RunAsync), (RollbackCommand.Create(), RollbackCommand.RunAsync),
+            (RestoreFileCommand.Create(), RestoreFileCommand.RunAsync), (PrefixRollbackCommand.Create(), PrefixRollbackCommand.RunAsync),
         ];
         foreach (var (command, _) in commands)
             root.Add(command);
@@ -38,11 +38,14 @@ internal static class AgentCommand
             return parsed.Invoke(new() { Output = output, Error = error });
 
         var (selected, runAsync) = Array.Find(commands, one => one.Command == parsed.CommandResult.Command);
-        var terminal = new Terminal(output, error, logsDetails: selected?.Name == ArchiveCommand.Name);
-        var call = new Invocation(parsed, environment, terminal, stop);
+        var terminal = new CommandOutput(output, error, logsDetails: selected?.Name == ArchiveCommand.Name);
+        var call = new CommandContext(parsed, environment, terminal, stop);
         try
         {
-            return parsed.Errors is [.., var mistake] ? throw new FormatException(mistake.Message) : await runAsync(call);
+            // The words after a mistyped flag can be a password.
+            return parsed.UnmatchedTokens is [var word, ..] ? throw new FormatException($"unknown flag or word '{word.Split('=')[0]}'")
+                : parsed.Errors is [var mistake, ..] ? throw new FormatException(mistake.Message)
+                : await runAsync(call);
         }
         catch (Exception problem)
         {
@@ -67,18 +70,17 @@ internal static class AgentCommand
         {
             AgentFailureReason.InternalError when problem is IOException or UnauthorizedAccessException => (
                 failure with { Message = $"{problem.Message.TrimEnd('.')}. Check the permissions and the free space." }, FileError),
-            _ => (failure with { Message = $"{failure.Message.TrimEnd('.')}.{GetRemedy(failure.Reason)}" }, failure.ExitCode),
+            _ => (
+                failure with { Message = $"{CommandOutput.Adapt(failure.Message).TrimEnd('.')}.{GetRemedy(failure.Reason)}" },
+                failure.ExitCode),
         };
     }
 
     private static string GetRemedy(AgentFailureReason reason) => reason switch
     {
         AgentFailureReason.MemberUnavailable => " Check that a majority of the members is running, and --endpoints and the TLS flags.",
-        AgentFailureReason.MemberRejected => " The members must be raft-server; with authentication, --user or --cert needs the root role.",
-        AgentFailureReason.AccessDenied => " Check the credentials and the permissions for the store.",
-        AgentFailureReason.BucketMissing => " Create it, or correct --store.",
+        AgentFailureReason.MemberRejected => " Check --endpoints, and --user or --cert, which needs the root role.",
         AgentFailureReason.StoreUnreachable => " Check --store, --store-endpoint and the credentials for the store.",
-        AgentFailureReason.KeyMissing => " Use --encryption-key-file or --previous-key-files.",
         _ => "",
     };
 }

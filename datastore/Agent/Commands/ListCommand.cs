@@ -17,7 +17,7 @@ internal static class ListCommand
 
     public static Command Create() => new("list", "Show the backups, and the times that can be restored.") { AgeMax };
 
-    public static async Task<int> RunAsync(Invocation call)
+    public static async Task<int> RunAsync(CommandContext call)
     {
         TimeSpan? ageMax = call.Get(AgeMax) is { } text ? TimeArguments.ParseDuration(text) : null;
         using var repository = call.OpenStore();
@@ -27,10 +27,10 @@ internal static class ListCommand
 
         call.Print(
             new { Clusters = clusters },
-            clusters.Count == 0 ? $"{repository.Store.GetUri("")} has no backups." : string.Join("\n\n", clusters.Select(Format)));
+            clusters.Count == 0 ? $"{call.DescribeSelection(repository)} has no backups." : string.Join("\n\n", clusters.Select(Format)));
         if (ageMax is null || clusters.FirstOrDefault()?.LastVerifiedAgeSeconds <= ageMax.Value.TotalSeconds)
             return 0;
-        call.Terminal.Say($"error: No verified backup is younger than {call.Get(AgeMax)}. Check the runs of 'raft-agent backup'.");
+        call.Output.Say($"error: No verified backup is younger than {call.Get(AgeMax)}. Check the runs of 'raft-agent backup'.");
         return AgentCommand.Declined;
     }
 
@@ -60,7 +60,7 @@ internal static class ListCommand
         List<Period> periods = [];
         var covered =
             from chain in archive.Chains
-            let start = chain.SelectBases(catalog.Backups).LastOrDefault()?.Manifest.CompletedAt
+            let start = chain.SelectBases(catalog.Backups).LastOrDefault(backup => !LacksSegment(chain, backup))?.Manifest.CompletedAt
             where start <= chain.Head?.CompleteAt
             orderby start
             select new Period(start!.Value, chain.Head!.CompleteAt!.Value);
@@ -75,15 +75,20 @@ internal static class ListCommand
         return periods;
     }
 
+    /// <summary>A segment that the head names, but the listing does not, has no size.</summary>
+    private static bool LacksSegment(LogChain chain, StoredBackup backup) =>
+        chain.Segments.Any(segment => segment.Bytes == 0 && segment.Name.Last > backup.Manifest.LogIndex);
+
     private static string Format(ListedCluster cluster)
     {
-        var periods = cluster.Restorable.Select(static period => $"from {Terminal.Format(period.From)} to {Terminal.Format(period.To)}");
+        var periods = cluster.Restorable.Select(
+            static period => $"from {CommandOutput.Format(period.From)} to {CommandOutput.Format(period.To)}");
         var backups = TenantTables.Table(
             ["BACKUP", "COMPLETED", "REVISION", "KEYS", "SIZE", "STATE"],
             cluster.Backups.Select(static backup => new[]
             {
-                backup.Id, Terminal.Format(backup.CompletedAt), Terminal.Format(backup.Revision), Terminal.Format(backup.Keys),
-                backup.StoredBytes is { } bytes ? TenantTables.Bytes(bytes) : "-", backup.State,
+                backup.Id, CommandOutput.Format(backup.CompletedAt), CommandOutput.Format(backup.Revision),
+                CommandOutput.Format(backup.Keys), backup.StoredBytes is { } bytes ? TenantTables.Bytes(bytes) : "-", backup.State,
             }));
         var times = string.Join(", ", periods.DefaultIfEmpty("only those of the backups"));
         return $"Cluster {cluster.Cluster}\nRestorable times: {times}\n{backups}";

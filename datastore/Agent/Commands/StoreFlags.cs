@@ -11,22 +11,30 @@ internal static class StoreFlags
 {
     private const string Forms = "a folder, s3://BUCKET/PATH, gs://BUCKET/PATH or azure://CONTAINER/PATH";
 
-    private static readonly Option<string> Store = Invocation.Setting("store", $"The backups: {Forms}.");
-    private static readonly Option<string> Endpoint = Invocation.Setting("store-endpoint", "URL of an S3 store or an Azure account.");
-    private static readonly Option<string> Authority = Invocation.Setting("store-cacert", "File with the CA certificates of the store.");
-    private static readonly Option<string> Key = Invocation.Setting("encryption-key-file", "Encrypts the backups: openssl rand -hex 32.");
-    private static readonly Option<string> OldKeys = Invocation.Setting("previous-key-files", "Comma-separated keys of older backups.");
+    private static readonly Option<string> Store = CommandContext.Setting("store", $"The backups: {Forms}.");
+    private static readonly Option<string> Endpoint = CommandContext.Setting("store-endpoint", "URL of an S3 store or an Azure account.");
+
+    private static readonly Option<string> Authority =
+        CommandContext.Setting("store-cacert", "File with the CA certificates of the store.");
+
+    private static readonly Option<string> Key =
+        CommandContext.Setting("encryption-key-file", "Encrypts the backups: openssl rand -hex 32.");
+
+    private static readonly Option<string> OldKeys = CommandContext.Setting("previous-key-files", "Comma-separated keys of older backups.");
 
     public static IEnumerable<Option> All => [Store, Endpoint, Authority, Key, OldKeys];
 
     /// <summary>Returns null if no store is given.</summary>
-    public static StoreSettings? Read(Invocation call)
+    public static StoreSettings? Read(CommandContext call)
     {
         if (call.GetSetting(Store) is not { } text)
             return null;
 
         var (scheme, rest) = text.Split("://", 2) is [var first, var second] ? (first.ToUpperInvariant(), second) : ("FILE", text);
         var (bucket, endpoint) = (rest.Split('/')[0], call.GetSetting(Endpoint));
+        if (scheme != "FILE" && bucket.Contains('@', StringComparison.Ordinal))
+            throw new FormatException("--store cannot contain credentials; set the variables of the provider");
+
         var remote = new StoreSettings { Prefix = rest[bucket.Length..], CaFile = call.GetSetting(Authority) };
         var settings = (scheme, bucket) switch
         {
@@ -42,16 +50,16 @@ internal static class StoreFlags
     }
 
     /// <summary>The SDK finds the credentials itself.</summary>
-    private static S3Settings ReadS3(Invocation call, string bucket, string? endpoint) => new(bucket)
+    private static S3Settings ReadS3(CommandContext call, string bucket, string? endpoint) => new(bucket)
     {
         Endpoint = endpoint ?? call.Variable("AWS_ENDPOINT_URL_S3") ?? call.Variable("AWS_ENDPOINT_URL") ?? FindProfile(call)?.EndpointUrl,
         Region = call.Variable("AWS_REGION") ?? call.Variable("AWS_DEFAULT_REGION") ?? FindProfile(call)?.Region?.SystemName,
     };
 
-    private static CredentialProfile? FindProfile(Invocation call) =>
+    private static CredentialProfile? FindProfile(CommandContext call) =>
         new CredentialProfileStoreChain().TryGetProfile(call.Variable("AWS_PROFILE") ?? "default", out var profile) ? profile : null;
 
-    private static StoreSettings AddAzure(Invocation call, StoreSettings settings, string container, string? endpoint)
+    private static StoreSettings AddAzure(CommandContext call, StoreSettings settings, string container, string? endpoint)
     {
         var hasSecret = (call.Variable(StoreSecretKeys.AzureAccountKey) ?? call.Variable(StoreSecretKeys.AzureSasToken)) is not null;
         var url = (endpoint, call.Variable("AZURE_STORAGE_ACCOUNT")) switch
@@ -64,7 +72,7 @@ internal static class StoreFlags
         return settings with { Azure = new(url, container), FindCredential = hasSecret ? call.Variable : null };
     }
 
-    private static EncryptionSettings? ReadKeys(Invocation call)
+    private static EncryptionSettings? ReadKeys(CommandContext call)
     {
         var previous = call.GetSetting(OldKeys)?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
         if (call.GetSetting(Key) is not { } key)

@@ -13,7 +13,7 @@ internal static class TargetFlags
     public static readonly Option<long?> Revision = new("--revision") { Description = "The revision to return to." };
 
     /// <summary>Returns null if neither flag is given.</summary>
-    public static RecoveryPoint? Read(Invocation call) => (call.Get(Time), call.Get(Revision)) switch
+    public static RecoveryPoint? Read(CommandContext call) => (call.Get(Time), call.Get(Revision)) switch
     {
         (null, null) => null,
         ({ } text, null) => new(TimeArguments.ParseTime(text, DateTime.UtcNow)),

@@ -15,7 +15,7 @@ internal static class VerifyCommand
     public static Command Create() =>
         new("verify", "Check a backup and the archive after it. With --endpoints, compare the result with a running member.") { Backup };
 
-    public static async Task<int> RunAsync(Invocation call)
+    public static async Task<int> RunAsync(CommandContext call)
     {
         var id = call.Get(Backup);
         if (id is ['-', ..])
@@ -42,11 +42,12 @@ internal static class VerifyCommand
     }
 
     /// <summary>Returns the exit code for a verification of an intact backup.</summary>
-    public static int ReportLogDamage(Invocation call, VerifyResult result)
+    public static int ReportLogDamage(CommandContext call, VerifyResult result)
     {
         if (result.LogDamage is null)
             return 0;
-        call.Terminal.Say($"error: The archived log is damaged: {result.LogDamage} 'raft-agent list' shows the times that remain.");
+        call.Output.Say(
+            $"error: The archived log is damaged: {CommandOutput.Adapt(result.LogDamage)} Take a backup to protect the later writes.");
         return AgentExitCodes.UnusableData;
     }
 }

@@ -6,7 +6,7 @@ using Raft.AgentApi;
 namespace Raft.Agent.Layout;
 
 /// <summary>
-/// An empty object that tells the retention on other machines that a backup is being uploaded or verified. It protects the backup, and
+/// An empty object that shows the retention on other machines that a backup is being uploaded or verified. It protects the backup, and
 /// the log after an index. The operator needs none, because it coordinates its tasks.
 /// </summary>
 /// <param name="LogIndex">An index that the cluster had applied before the backup began.</param>

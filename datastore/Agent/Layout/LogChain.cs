@@ -37,7 +37,10 @@ internal sealed record LogChain(ulong Start, IReadOnlyList<StoredSegment> Segmen
         if (HeadFailure is { } failure)
         {
             throw new AgentException(
-                failure.Reason, $"{failure.Message} To restore the segments that exist, set the target to log index {Last}.")
+                failure.Reason,
+                failure.IsDamage
+                    ? $"{failure.Message} To restore the segments that exist, set the target to log index {Last}."
+                    : failure.Message)
             {
                 ReachableIndex = Last,
             };

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
-using Raft.Server.Admission;
 using Raft.Serving.Watching;
 
 namespace Raft.Server.Accounting;
@@ -12,7 +11,7 @@ namespace Raft.Server.Accounting;
 /// </summary>
 internal sealed class WatchAccounting(LoadTable load, CallerAccounts accounts, HttpContext context) : IDisposable
 {
-    private readonly Holder? _holder = ClientConnection.FindHolder(context);
+    private readonly Holder? _holder = ConnectionAccount.FindHolder(context);
     private readonly CallRecord _record = CallRecord.Of(context);
 
     /// <summary>Each request to create a watch gets one response, in order.</summary>

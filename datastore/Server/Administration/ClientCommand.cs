@@ -47,7 +47,8 @@ internal static class ClientCommand
 
     public static string Describe(RpcException problem) => problem switch
     {
-        _ when problem.DescribeConnection() is { } cause => $"{cause} (check that the members are running, and --endpoints and the TLS flags)",
+        _ when problem.DescribeConnection() is { } cause =>
+            $"{cause} (check that the members are running, and --endpoints and the TLS flags)",
         { StatusCode: StatusCode.Unimplemented } => "the member is etcd, or older than release 0.3.0",
         _ => problem.Status.Detail,
     };

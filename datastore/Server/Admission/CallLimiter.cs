@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.AspNetCore.Http.Features;
-using Raft.Server.Authentication;
-using Raft.Server.Lifecycle;
+using Raft.Server.Accounting;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -12,7 +11,8 @@ namespace Raft.Server.Admission;
 /// <summary>
 /// Enters each client call into the <see cref="CallerAccounts"/>, because even an idle call uses memory. Also records its metrics.
 /// </summary>
-internal sealed class CallLimiter(CallerAccounts accounts, CallerAuthenticator callers, MemberHost host)
+/// <param name="findUser">Gets a call, and whether its client certificate counts.</param>
+internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, bool, string?> findUser)
 {
     /// <summary>Whether the calls of a method count as <see cref="Resource.Streams"/>.</summary>
     public static bool IsStream(string method, bool streamsResponses) =>
@@ -39,10 +39,10 @@ internal sealed class CallLimiter(CallerAccounts accounts, CallerAuthenticator c
     /// <param name="acceptsCertificate">Whether a client certificate can identify the user.</param>
     public Place? TryStart(HttpContext context, bool isStream, bool acceptsCertificate)
     {
-        var holder = context.Features.GetRequiredFeature<ClientConnection>().Owner;
-        if ((isStream || holder.User is null) && callers.FindUser(host.Running, context, acceptsCertificate) is { } user)
+        var holder = context.Features.GetRequiredFeature<ConnectionAccount>().Owner;
+        if ((isStream || holder.User is null) && findUser(context, acceptsCertificate) is { } user)
         {
-            if ((holder = ClientConnection.Identify(context, user)) is null)
+            if ((holder = ConnectionAccount.Identify(context, user)) is null)
             {
                 return null;
             }
@@ -119,7 +119,7 @@ internal sealed class CallLimiter(CallerAccounts accounts, CallerAuthenticator c
         }
     }
 
-    /// <summary>What an open call holds.</summary>
+    /// <summary>The resources of an open call.</summary>
     public readonly struct Place(Holder holder, bool isStream) : IDisposable
     {
         public void Dispose() => Charge(-1);

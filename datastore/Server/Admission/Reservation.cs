@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net;
+using Raft.Server.Accounting;
 
 namespace Raft.Server.Admission;
 

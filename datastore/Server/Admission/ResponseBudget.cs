@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
+using Raft.Server.Accounting;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Admission;
@@ -89,7 +90,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     /// <exception cref="RpcException">RESOURCE_EXHAUSTED: there is not enough memory.</exception>
     public async ValueTask<Reservation> ReserveMessageAsync(HttpContext context, long bytes, TimeSpan? timeout = null)
     {
-        var reservation = _budget.CreateReservation(context.Connection.RemoteIpAddress, ClientConnection.FindHolder(context));
+        var reservation = _budget.CreateReservation(context.Connection.RemoteIpAddress, ConnectionAccount.FindHolder(context));
         return await reservation.ReserveAsync(bytes * GetCopies(context), timeout ?? Timeout, time, context.RequestAborted)
             ? reservation
             : throw new RpcException(AdmissionErrors.NoMemoryForResponse);
@@ -125,7 +126,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
 
     private ResponseReservation Create(HttpContext context, int copies)
     {
-        var (client, holder) = (context.Connection.RemoteIpAddress, ClientConnection.FindHolder(context));
+        var (client, holder) = (context.Connection.RemoteIpAddress, ConnectionAccount.FindHolder(context));
         var reservation = new ResponseReservation(
             _budget.CreateReservation(client, holder), _writeBudget.CreateReservation(client, holder), copies);
         context.Features.Set(reservation);

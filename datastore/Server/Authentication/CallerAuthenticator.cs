@@ -69,7 +69,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
         }
     }
 
-    /// <summary>Returns the user to whom a call is charged, or null. It never waits, and grants no access.</summary>
+    /// <summary>Returns the user whose account a call is charged to, or null. It never waits, and grants no access.</summary>
     public string? FindUser(RunningMember? member, HttpContext context, bool acceptsCertificate)
     {
         if (member is not { Node.Store.Auth.IsEnabled: true })

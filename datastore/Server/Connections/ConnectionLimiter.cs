@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Raft.Metrics;
-using Raft.Server.Admission;
+using Raft.Server.Accounting;
 using Raft.Server.Options;
 using Raft.Transport.Listening;
 
@@ -59,7 +59,7 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
             }
             finally
             {
-                connection.Features.Get<ClientConnection>()?.Dispose();
+                connection.Features.Get<ConnectionAccount>()?.Dispose();
                 share.Release();
             }
         });
@@ -80,7 +80,7 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
     private bool TryEnter(ConnectionContext connection, bool isTls)
     {
         var bytes = isTls ? MemoryLimits.TlsConnectionBytes : MemoryLimits.ConnectionBytes;
-        if (ClientConnection.TryOpen(_accounts, connection.RemoteEndPoint, bytes) is not { } entry)
+        if (ConnectionAccount.TryOpen(_accounts, connection.RemoteEndPoint, bytes) is not { } entry)
         {
             _clients.Reject();
             return false;

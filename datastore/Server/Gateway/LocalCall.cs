@@ -7,6 +7,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
+using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Metrics;
 using Raft.Server.Rpc;
@@ -53,7 +54,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         features.Set<IHttpResponseFeature>(new ResponseFeature(outer));
         features.Set(outer.Features.Get<IHttpConnectionFeature>());
         features.Set(outer.Features.Get<IConnectionLifetimeNotificationFeature>());
-        features.Set(outer.Features.Get<ClientConnection>());
+        features.Set(outer.Features.Get<ConnectionAccount>());
         features.Set(outer.Features.Get<Holder>());
         features.Set(outer.Features.Get<Reservation>());
         features.Set(outer.Features.Get<ResponseReservation>());

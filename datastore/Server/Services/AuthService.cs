@@ -10,6 +10,7 @@ using Raft.Node;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
@@ -66,7 +67,7 @@ internal sealed class AuthService(
                 verified = auth.FindPasswordStamp(request.Name);
             }
 
-            if (ClientConnection.Identify(context.GetHttpContext(), request.Name) is null)
+            if (ConnectionAccount.Identify(context.GetHttpContext(), request.Name) is null)
             {
                 throw new RpcException(AdmissionErrors.TooManyCalls);
             }

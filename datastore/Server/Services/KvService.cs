@@ -130,7 +130,8 @@ internal sealed class KvService(
                 http, (member, pages, identity), static (read, report) => NextPage(read.member, read.pages, read.identity, report));
             var bytes = page.CalculateSize();
             call.Bytes += bytes;
-            await responses.AwaitSendAsync(responseStream.WriteAsync(new() { RangeResponse = page }, context.CancellationToken), http, bytes);
+            var sending = responseStream.WriteAsync(new() { RangeResponse = page }, context.CancellationToken);
+            await responses.AwaitSendAsync(sending, http, bytes);
         }
     }
 

@@ -4,6 +4,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Metrics;
 using Raft.Server.Rpc;

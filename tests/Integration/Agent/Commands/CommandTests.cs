@@ -20,6 +20,7 @@ public sealed class CommandTests
     [InlineData("backup --store . --encryption-key-file /nowhere", "the key file '/nowhere' does not exist")]
     [InlineData("backup --store . --cluster a_b", "invalid --cluster")]
     [InlineData("bakup", "bakup")]
+    [InlineData("backup --pasword secret", "unknown flag or word '--pasword'.")]
     [InlineData("restore --store . --to 12:00 new.db", "is ambiguous")]
     [InlineData("restore --store . --revision 5 --backup a new.db", "give only one of")]
     [InlineData("restore --store . .", "a restore overwrites nothing")]
@@ -77,6 +78,38 @@ public sealed class CommandTests
         Assert.Contains("created 1,", (await CommandRun.OfAsync(variables, [.. rollback, "--yes"])).Output, StringComparison.Ordinal);
         Assert.Contains("nothing to write", (await CommandRun.OfAsync(variables, rollback)).Output, StringComparison.Ordinal);
         await CommandRun.OfAsync(variables, ["backup"]);
+    }
+
+    [Fact]
+    public async Task A_machine_that_lacks_the_key_writes_nothing_into_an_encrypted_store()
+    {
+        await using var scenario = await BackupScenario.StartAsync();
+        var variables = CommandRun.VariablesOf(scenario);
+        await CommandRun.OfAsync(variables, ["backup", "--encryption-key-file", scenario.Bucket.CreateKeyFile()]);
+        var before = await scenario.ListAsync("");
+
+        string[][] commands = [["backup"], ["archive"], ["archive", "--encryption-key-file", scenario.Bucket.CreateKeyFile()]];
+        foreach (var command in commands)
+            Assert.Matches("--previous-key-files. Nothing was written", (await CommandRun.OfAsync(variables, command, expected: 75)).Error);
+
+        Assert.Equal(before, await scenario.ListAsync(""));
+    }
+
+    [Fact]
+    public async Task An_archiver_continues_with_the_cluster_that_replaces_its_own()
+    {
+        await using var scenario = await BackupScenario.StartAsync();
+        var (variables, member) = (CommandRun.VariablesOf(scenario), scenario.Cluster.Members[0]);
+        await using var archiver = ChildProcess.Start(AgentProcess.ProgramPath, ["archive", "--max-delay", "1s"], variables);
+        await Until.TrueAsync("the archiver has a backup", () => archiver.Output.Contains("can be restored"));
+
+        await member.Process!.KillAsync();
+        Directory.Delete(member.DataDirectory, recursive: true);
+        scenario.Cluster.Start(member, "new", "--initial-cluster-token=second");
+
+        await Until.TrueAsync("both clusters have a backup", async () =>
+            (await CommandRun.OfAsync(variables, ["list", "-o", "json"])).Json["clusters"]!.AsArray().Count == 2);
+        Assert.Equal(0, await archiver.TerminateAsync());
     }
 
     [Fact]

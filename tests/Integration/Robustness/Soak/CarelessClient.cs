@@ -8,7 +8,7 @@ using Raft.Robustness.Tests.Testbed;
 
 namespace Raft.Robustness.Tests.Soak;
 
-/// <summary>A program that stops reading its watches, leaks streams and connections until they are refused, and is then restarted.</summary>
+/// <summary>A program that stops reading its watches, leaks streams and connections until it is refused, and then ends.</summary>
 internal static class CarelessClient
 {
     private const int StalledStreams = 50, Workers = 4;

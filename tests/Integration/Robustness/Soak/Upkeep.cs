@@ -5,7 +5,7 @@ using Raft.Robustness.Tests.Testbed;
 
 namespace Raft.Robustness.Tests.Soak;
 
-/// <summary>What administrators and the operator do to a cluster: compactions, backups, handovers, new users and new members.</summary>
+/// <summary>The work of administrators and the operator: compactions, backups, handovers, new users and new members.</summary>
 internal sealed class Upkeep(TestbedCluster cluster, TestbedMember steady, SoakCounts counts)
 {
     private static ActiveTimeout Timeout => ActiveTimeout.OfSeconds(120);

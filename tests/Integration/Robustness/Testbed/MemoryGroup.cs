@@ -14,7 +14,8 @@ internal static class MemoryGroup
     {
         // In version 2, a group with processes cannot have children with limits, apart from the root.
         var isUnified = File.Exists($"{Root}/cgroup.controllers");
-        var own = File.ReadLines("/proc/self/cgroup").Select(line => line.Split(':', 3)).FirstOrDefault(fields => fields[1] == "memory")?[2];
+        var own = File.ReadLines("/proc/self/cgroup").Select(line => line.Split(':', 3))
+            .FirstOrDefault(fields => fields[1] == "memory")?[2];
         var folder = isUnified ? $"{Root}/{name}" : $"{Root}/memory{(Directory.Exists($"{Root}/memory{own}") ? own : "")}/{name}";
         Directory.CreateDirectory(folder);
         var (limit, swap) = isUnified ? ("memory.max", "memory.swap.max") : ("memory.limit_in_bytes", "memory.swappiness");

@@ -14,14 +14,17 @@ public sealed class CallErrorsTests
 {
     [Fact]
     public void A_refusal_because_of_other_requests_is_temporary() => Assert.All(
-        [AdmissionErrors.TooManyCalls, AdmissionErrors.NoMemoryForRequest, AdmissionErrors.NoMemoryForResponse, AdmissionErrors.TooManyLogins],
+        [
+            AdmissionErrors.TooManyCalls, AdmissionErrors.NoMemoryForRequest, AdmissionErrors.NoMemoryForResponse,
+            AdmissionErrors.TooManyLogins,
+        ],
         static status => Assert.True(new RpcException(status).IsTemporary()));
 
     [Fact]
     public void Errors_that_a_repetition_does_not_remove_are_not_temporary() => Assert.All(
         [
-            new(AdmissionErrors.NoMemoryForWriteResponse(1)), new(AdmissionErrors.ResponseTooLarge(1)), RpcErrors.Create(StoreError.NoSpace),
-            RpcErrors.Create(AuthError.PermissionDenied), RpcErrors.Create(AuthError.Failed),
+            new(AdmissionErrors.NoMemoryForWriteResponse(1)), new(AdmissionErrors.ResponseTooLarge(1)),
+            RpcErrors.Create(StoreError.NoSpace), RpcErrors.Create(AuthError.PermissionDenied), RpcErrors.Create(AuthError.Failed),
         ],
         static (RpcException error) => Assert.False(error.IsTemporary()));
 

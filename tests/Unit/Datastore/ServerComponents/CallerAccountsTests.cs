@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Options;
 
@@ -38,7 +39,7 @@ public sealed class CallerAccountsTests
     [Fact]
     public void Leaked_connections_of_a_user_keep_out_no_other_user_at_the_same_address()
     {
-        var open = new List<ClientConnection> { Connect()! };
+        var open = new List<ConnectionAccount> { Connect()! };
         while (open[^1].Identify("careless") is not null)
             open.Add(Connect()!);
         open.Add(Connect()!);
@@ -79,8 +80,8 @@ public sealed class CallerAccountsTests
         Assert.Equal(1 << 19, (await waiting).Bytes);
     }
 
-    private ClientConnection? Connect() =>
-        ClientConnection.TryOpen(_accounts, new IPEndPoint(IPAddress.Loopback, 1), MemoryLimits.TlsConnectionBytes);
+    private ConnectionAccount? Connect() =>
+        ConnectionAccount.TryOpen(_accounts, new IPEndPoint(IPAddress.Loopback, 1), MemoryLimits.TlsConnectionBytes);
 
     private int FillWithStreams(Holder holder) => Enumerable.Repeat(holder, int.MaxValue).TakeWhile(TryStartStream).Count();
 

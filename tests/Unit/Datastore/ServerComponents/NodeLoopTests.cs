@@ -69,11 +69,13 @@ public sealed class NodeLoopTests
             var put = new Protocol.V1.Command { Put = new() { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") } };
             try
             {
-                await Until.TrueAsync("a put succeeds", async () => await Record.ExceptionAsync(() => node.ProposeAsync(put.Clone())) is null);
+                await Until.TrueAsync(
+                    "a put succeeds", async () => await Record.ExceptionAsync(() => node.ProposeAsync(put.Clone())) is null);
                 disk.OnSync = recovery.Task.Wait;
 
+                var stalled = Task.Run(() => node.ProposeAsync(put));
                 await Assert.ThrowsAsync<RequestRejectedException>(
-                    () => Task.Run(() => node.ProposeAsync(put)).WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
+                    () => stalled.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
             }
             finally
             {

@@ -6,7 +6,7 @@ using Raft.AgentApi;
 namespace Raft.Agent.Commands;
 
 /// <summary>Resolves a target once, and writes its state to a file from which all members of a new cluster are restored.</summary>
-internal static class RestoreCommand
+internal static class RestoreFileCommand
 {
     /// <summary>As the operator's: more revisions than the old cluster can have reached after the target.</summary>
     private const long DefaultBump = 1_000_000_000, BumpMax = 1_000_000_000_000;
@@ -28,7 +28,7 @@ internal static class RestoreCommand
             File, TargetFlags.Time, TargetFlags.Revision, LogIndex, Backup, Bump,
         };
 
-    public static async Task<int> RunAsync(Invocation call)
+    public static async Task<int> RunAsync(CommandContext call)
     {
         var (path, id, bump) = (ReadPath(call), call.Get(Backup), call.Get(Bump));
         var target = (TargetFlags.Read(call), call.Get(LogIndex), id) switch
@@ -55,7 +55,7 @@ internal static class RestoreCommand
         return 0;
     }
 
-    private static string ReadPath(Invocation call) => call.Get(File) switch
+    private static string ReadPath(CommandContext call) => call.Get(File) switch
     {
         null or "" => throw new FormatException("FILE is empty"),
         ['-', ..] flag => throw new FormatException($"unknown flag {flag}"),

@@ -8,7 +8,7 @@ using Raft.Client.Commands;
 namespace Raft.Agent.Commands;
 
 /// <summary>Previews a rollback with one task, and then requests exactly the previewed revisions with a second one.</summary>
-internal static class RollbackCommand
+internal static class PrefixRollbackCommand
 {
     private static readonly Option<string> Prefix = new("--prefix") { Description = "The prefix of the keys.", Required = true };
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show the preview." };
@@ -23,7 +23,7 @@ internal static class RollbackCommand
             Prefix, TargetFlags.Time, TargetFlags.Revision, DryRun, Yes,
         };
 
-    public static async Task<int> RunAsync(Invocation call)
+    public static async Task<int> RunAsync(CommandContext call)
     {
         var target = TargetFlags.Read(call) ?? throw new FormatException("--to or --revision is missing");
         if (call.Get(Prefix) is not { Length: > 0 } prefix)
@@ -36,20 +36,20 @@ internal static class RollbackCommand
         var preview = (await call.RunAsync("comparing", task with { IsPreview = true })).Rollback!;
         var counts = preview.Counts;
         var hasWrites = counts.Created + counts.Changed + counts.Deleted > 0;
-        var text = $"{FormatKeys(preview)}A rollback to revision {preview.TargetRevision} ({Terminal.Format(preview.TargetTime)}) "
+        var text = $"{FormatKeys(preview)}A rollback to revision {preview.TargetRevision} ({CommandOutput.Format(preview.TargetTime)}) "
             + $"would have {Describe(counts)}.{(hasWrites ? "" : " There is nothing to write.")}";
         if (preview.Warning is { } warning)
-            call.Terminal.Say($"warning: {warning}.");
+            call.Output.Say($"warning: {warning}.");
         if (call.Get(DryRun) || !hasWrites)
         {
             call.Print(new { Preview = preview }, text);
             return 0;
         }
 
-        call.Terminal.Say($"{text}\nTo undo it, together with later writes, use --revision {preview.RequestedRevision}.");
-        if (!call.Get(Yes) && (Console.IsInputRedirected || !await call.Terminal.ConfirmAsync("Roll back?", call.Stop)))
+        call.Output.Say($"{text}\nTo undo it, together with later writes, use --revision {preview.RequestedRevision}.");
+        if (!call.Get(Yes) && (Console.IsInputRedirected || !await call.Output.ConfirmAsync("Roll back?", call.Stop)))
         {
-            call.Terminal.Say("Nothing was changed. Confirm on a terminal, or add --yes.");
+            call.Output.Say("Nothing was changed. Confirm on a terminal, or add --yes.");
             return AgentCommand.Declined;
         }
 
@@ -62,13 +62,13 @@ internal static class RollbackCommand
         }
         catch
         {
-            call.Terminal.Say($"Some keys may have been written. To continue, repeat it with --revision {preview.TargetRevision}.");
+            call.Output.Say($"Some keys may have been written. To continue, repeat it with --revision {preview.TargetRevision}.");
             throw;
         }
     }
 
     /// <summary>Finds the running cluster in the store by its ID, so that the backups of the operator serve too.</summary>
-    private static async Task<RollbackTask> AddStoreAsync(Invocation call, RollbackTask task)
+    private static async Task<RollbackTask> AddStoreAsync(CommandContext call, RollbackTask task)
     {
         if (StoreFlags.Read(call) is null)
             return task;
@@ -83,7 +83,7 @@ internal static class RollbackCommand
         }
         catch (Stores.ObjectStoreException error)
         {
-            call.Terminal.Say($"warning: continuing with only the cluster's history: {error.Message}");
+            call.Output.Say($"warning: continuing with only the cluster's history: {error.Message}");
             return task;
         }
     }
@@ -96,6 +96,6 @@ internal static class RollbackCommand
     private static string FormatKeys(RollbackReport preview) => preview.Keys is not [_, ..] keys ? "" : TenantTables.Table(
         ["ACTION", "KEY", "LAST REVISION", "LAST CHANGE", "USER"],
         keys.OrderBy(static key => key.Key, StringComparer.Ordinal).Select(static key =>
-            new[] { $"{key.Action}", key.Key, Terminal.Format(key.Revision), Terminal.Format(key.Time), key.User ?? "-" }))
+            new[] { $"{key.Action}", key.Key, CommandOutput.Format(key.Revision), CommandOutput.Format(key.Time), key.User ?? "-" }))
         + (preview.Total > keys.Count ? $"\n... and {preview.Total - keys.Count} more\n\n" : "\n\n");
 }

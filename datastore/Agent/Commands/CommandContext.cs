@@ -11,7 +11,7 @@ using Raft.Protocol.V1;
 namespace Raft.Agent.Commands;
 
 /// <summary>One run of a command: its flags and variables, and the way to run its tasks. Mistakes throw FormatException.</summary>
-internal sealed class Invocation(ParseResult parsed, Func<string, string?> environment, Terminal terminal, CancellationToken stop)
+internal sealed class CommandContext(ParseResult parsed, Func<string, string?> environment, CommandOutput terminal, CancellationToken stop)
 {
     /// <summary>Marks the backups and the log that the commands have written. No schedule of the operator can have this name.</summary>
     public const string Schedule = "raft-agent:command";
@@ -29,7 +29,7 @@ internal sealed class Invocation(ParseResult parsed, Func<string, string?> envir
 
     public static IEnumerable<Option> Flags => [Cluster, Scratch, Format];
 
-    public Terminal Terminal => terminal;
+    public CommandOutput Output => terminal;
 
     public CancellationToken Stop => stop;
 
@@ -137,13 +137,40 @@ internal sealed class Invocation(ParseResult parsed, Func<string, string?> envir
             [var only] => only,
             [] => throw new AgentException(
                 AgentFailureReason.BackupMissing,
-                $"{repository.Store.GetUri("")} has no backup{(backupId is null ? "" : $" {backupId}")}. Check --store and --cluster, "
+                $"{DescribeSelection(repository)} has no backup{(backupId is null ? "" : $" {backupId}")}. Check --store and --cluster, "
                 + "and see 'raft-agent list'."),
             _ => throw new AgentException(
                 AgentFailureReason.InvalidTask,
                 $"The store has backups of several clusters, the most recent first: {string.Join(", ", found)}. Compare them with "
                 + "'raft-agent list', and select one with --cluster."),
         };
+    }
+
+    public string DescribeSelection(BackupRepository repository) =>
+        repository.Store.GetUri("") + (GetSetting(Cluster) is { } cluster ? $" with --cluster {cluster}" : "");
+
+    /// <summary>
+    /// Refuses to write where another machine has used a key that this one lacks. It would otherwise store the data without encryption,
+    /// or replace the head of the log with one that the others cannot read.
+    /// </summary>
+    public async Task RequireKeysAsync(BackupRepository repository, ClusterLocation cluster)
+    {
+        // A restored cluster has no objects yet, but its predecessors show whether it should be encrypted.
+        var others = repository.IsEncrypted
+            ? []
+            : await StoreInventory.ListAsync(repository, ObjectNames.GetPrefix(cluster.Namespace, cluster.Name), stop);
+        foreach (var one in others.Select(static stored => stored.Cluster).Append(cluster).Distinct())
+        {
+            var catalog = await BackupCatalog.ReadAsync(repository, one, previous: null, stop);
+            var archive = await LogArchive.ReadAsync(repository, one, stop);
+            if (catalog.Unreadable.Select(static backup => backup.Failure).Append(archive.Newest?.HeadFailure)
+                .FirstOrDefault(static failure => failure?.Reason == AgentFailureReason.KeyMissing) is { } missing)
+            {
+                throw new AgentException(
+                    missing.Reason,
+                    $"{missing.Message.TrimEnd('.')}. Nothing was written. If that key is lost, use another --cluster name.");
+            }
+        }
     }
 
     private static string VariableOf(string flag) => $"RAFT_AGENT_{flag.ToUpperInvariant().Replace('-', '_')}";

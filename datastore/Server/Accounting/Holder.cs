@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-namespace Raft.Server.Admission;
+namespace Raft.Server.Accounting;
 
 /// <summary>The things that a caller can hold on a member.</summary>
 internal enum Resource
@@ -24,11 +24,11 @@ internal enum Resource
 
 /// <summary>A connection, an address, a user or the whole member, with all that it holds. A change also counts for its parents.</summary>
 /// <remarks>
-/// A holder may take more of a resource while it has less than a multiple of what is still free (Choudhury and Hahne, "Dynamic queue
+/// A holder may take more of a resource while it has less than a multiple of the free amount (Choudhury and Hahne, "Dynamic queue
 /// length thresholds for shared-memory packet switches", 1998). One holder alone can thus use nearly everything. The largest holders are
-/// refused first, and however many there are, they leave room for smaller ones. Thread-safe; concurrent calls can overshoot a little.
+/// refused first, and however many there are, they leave capacity for smaller ones. Thread-safe; concurrent calls can overshoot a little.
 /// </remarks>
-/// <param name="multiple">It grows from each level to the next, so that a refused connection leaves room for its address.</param>
+/// <param name="multiple">It grows from each level to the next, so that a refused connection leaves some to its address.</param>
 internal sealed class Holder(Holder? parent, int multiple, string? user = null, string? address = null)
 {
     public const int ConnectionMultiple = 7, AddressMultiple = 15, UserMultiple = 31;

@@ -5,11 +5,11 @@ using Raft.Protocol;
 using Raft.Protocol.V1;
 using Raft.Server.Options;
 
-namespace Raft.Server.Admission;
+namespace Raft.Server.Accounting;
 
 /// <summary>
-/// The account of what each caller holds, and the decision whether it may take more (see <see cref="Holder"/>). Nothing that is open is
-/// taken away. Thread-safe.
+/// Counts each caller's resources, and decides whether it may take more (see <see cref="Holder"/>). Nothing that is open is taken
+/// away. Thread-safe.
 /// </summary>
 /// <param name="waitingWrites">Writes that wait have their own limit, so that they cannot keep other calls out.</param>
 internal sealed class CallerAccounts(

@@ -3,15 +3,14 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
-using Raft.Server.Accounting;
 
-namespace Raft.Server.Admission;
+namespace Raft.Server.Accounting;
 
 /// <summary>
 /// A connection's entry in the <see cref="CallerAccounts"/>, stored as a connection feature. The connection counts for its address until
 /// its first user is known. A proxy can carry the streams of several users, so each of them gets a holder. Thread-safe.
 /// </summary>
-internal sealed class ClientConnection : IDisposable
+internal sealed class ConnectionAccount : IDisposable
 {
     private readonly Lock _lock = new();
     private readonly CallerAccounts _accounts;
@@ -21,7 +20,7 @@ internal sealed class ClientConnection : IDisposable
     private volatile Holder _owner;
     private bool _isClosed;
 
-    private ClientConnection(CallerAccounts accounts, Holder anonymous, int bytes)
+    private ConnectionAccount(CallerAccounts accounts, Holder anonymous, int bytes)
     {
         (_accounts, _anonymous, _owner, _bytes) = (accounts, anonymous, anonymous, bytes);
         Charge(1);
@@ -32,7 +31,7 @@ internal sealed class ClientConnection : IDisposable
 
     /// <summary>Returns null if the connection is refused.</summary>
     /// <param name="bytes">The memory that the connection needs.</param>
-    public static ClientConnection? TryOpen(CallerAccounts accounts, EndPoint? remote, int bytes)
+    public static ConnectionAccount? TryOpen(CallerAccounts accounts, EndPoint? remote, int bytes)
     {
         var holder = accounts.Open(user: null, CallRecord.NameOf((remote as IPEndPoint)?.Address));
         if (accounts.MayConnect(holder))
@@ -46,12 +45,12 @@ internal sealed class ClientConnection : IDisposable
 
     /// <summary>Returns the holder of a call, or null if the call has no client connection.</summary>
     public static Holder? FindHolder(HttpContext context) =>
-        context.Features.Get<Holder>() ?? context.Features.Get<ClientConnection>()?.Owner;
+        context.Features.Get<Holder>() ?? context.Features.Get<ConnectionAccount>()?.Owner;
 
     /// <summary>Returns the holder for the user of a call. If that is refused, it closes the connection and returns null.</summary>
     public static Holder? Identify(HttpContext context, string user)
     {
-        var holder = context.Features.GetRequiredFeature<ClientConnection>().Identify(user);
+        var holder = context.Features.GetRequiredFeature<ConnectionAccount>().Identify(user);
         if (holder is null)
         {
             context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();

@@ -11,13 +11,15 @@ using Raft.Client.Commands;
 namespace Raft.Agent.Commands;
 
 /// <summary>Takes a backup, verifies it, and then applies a retention. Any number of machines can do so at the same time.</summary>
-internal static class BackupCommand
+internal static class TakeBackupCommand
 {
-    private static readonly Option<string> Last = Invocation.Setting("keep-last", "Keep this many of the newest backups.");
-    private static readonly Option<string> Daily = Invocation.Setting("keep-daily", "Keep the newest backup of this many days.");
-    private static readonly Option<string> Weekly = Invocation.Setting("keep-weekly", "Keep the newest backup of this many weeks.");
-    private static readonly Option<string> Monthly = Invocation.Setting("keep-monthly", "Keep the newest backup of this many months.");
-    private static readonly Option<string> Window = Invocation.Setting("recovery-window-days", "Keep each time in these days restorable.");
+    private static readonly Option<string> Last = CommandContext.Setting("keep-last", "Keep this many of the newest backups.");
+    private static readonly Option<string> Daily = CommandContext.Setting("keep-daily", "Keep the newest backup of this many days.");
+    private static readonly Option<string> Weekly = CommandContext.Setting("keep-weekly", "Keep the newest backup of this many weeks.");
+    private static readonly Option<string> Monthly = CommandContext.Setting("keep-monthly", "Keep the newest backup of this many months.");
+
+    private static readonly Option<string> Window =
+        CommandContext.Setting("recovery-window-days", "Keep each time in these days restorable.");
 
     /// <summary>How long a command that has failed or was stopped may take to remove its hold.</summary>
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(10);
@@ -25,7 +27,7 @@ internal static class BackupCommand
     public static Command Create() =>
         new("backup", "Take a backup, verify it, and apply a retention if one is given.") { Last, Daily, Weekly, Monthly, Window };
 
-    public static async Task<int> RunAsync(Invocation call)
+    public static async Task<int> RunAsync(CommandContext call)
     {
         var policy = new RetentionSettings(Count(Last), Count(Daily), Count(Weekly), Count(Monthly), Count(Window));
         var (location, result) = await TakeAsync(call);
@@ -46,17 +48,18 @@ internal static class BackupCommand
     }
 
     /// <summary>Takes and verifies a backup, while a hold protects it from the retention on other machines.</summary>
-    public static async Task<(BackupLocation Location, AgentResult Result)> TakeAsync(Invocation call)
+    public static async Task<(BackupLocation Location, AgentResult Result)> TakeAsync(CommandContext call)
     {
         using var repository = call.OpenStore();
         using var scratch = call.CreateScratch();
         var (cluster, index) = await call.ReadPositionAsync();
+        await call.RequireKeysAsync(repository, cluster);
         var id = $"{DateTime.UtcNow:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
         var hold = new BackupHold(new(cluster, id), index);
         await repository.Store.PutAsync(hold.Name, ReadOnlyMemory<byte>.Empty, call.Stop);
         try
         {
-            var taken = await call.RunAsync("backing up", new BackupTask(call.Store, hold.Backup, call.Members, Invocation.Schedule));
+            var taken = await call.RunAsync("backing up", new BackupTask(call.Store, hold.Backup, call.Members, CommandContext.Schedule));
             var verified = await call.RunAsync("verifying", new VerifyTask(call.Store, hold.Backup, scratch.Path, call.Members));
             return (hold.Backup, taken with { Verification = verified.Verification });
         }
@@ -70,7 +73,7 @@ internal static class BackupCommand
         $"Backup {location.BackupId} is verified: revision {backup.Revision}, {backup.Keys} keys, "
         + $"{TenantTables.Bytes(backup.StoredBytes)} in {backup.Uri}";
 
-    private static async Task ReleaseAsync(Invocation call, BackupRepository repository, BackupHold hold)
+    private static async Task ReleaseAsync(CommandContext call, BackupRepository repository, BackupHold hold)
     {
         using var timeout = new CancellationTokenSource(CleanupTimeout);
         try
@@ -79,17 +82,17 @@ internal static class BackupCommand
         }
         catch (Exception error) when (error is ObjectStoreException or OperationCanceledException)
         {
-            call.Terminal.Say($"warning: cannot delete {hold.Name}, which expires after a day: {error.Message}");
+            call.Output.Say($"warning: cannot delete {hold.Name}, which expires after a day: {error.Message}");
         }
     }
 
     /// <summary>Backups of the operator can share the folder. They stay, and so does the log after them.</summary>
-    private static async Task<RetentionResult> ApplyAsync(Invocation call, ClusterLocation cluster, RetentionSettings policy)
+    private static async Task<RetentionResult> ApplyAsync(CommandContext call, ClusterLocation cluster, RetentionSettings policy)
     {
         using var repository = call.OpenStore();
         var catalog = await BackupCatalog.ReadAsync(repository, cluster, previous: null, call.Stop);
-        var others = catalog.Backups.Where(static backup => backup.Manifest.Schedule != Invocation.Schedule);
-        var task = new RetentionTask(call.Store, cluster, Invocation.Schedule, policy)
+        var others = catalog.Backups.Where(static backup => backup.Manifest.Schedule != CommandContext.Schedule);
+        var task = new RetentionTask(call.Store, cluster, CommandContext.Schedule, policy)
         {
             ProtectedBackupIds = [.. others.Select(static backup => backup.Location.BackupId)],
         };

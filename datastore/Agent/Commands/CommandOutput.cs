@@ -10,7 +10,7 @@ namespace Raft.Agent.Commands;
 
 /// <summary>Writes results to standard output, and messages, warnings and a line of progress to standard error. Thread-safe.</summary>
 /// <param name="logsDetails">Whether to write the tasks' informational messages too, as a service does.</param>
-internal sealed class Terminal(TextWriter output, TextWriter error, bool logsDetails) : ILogger
+internal sealed class CommandOutput(TextWriter output, TextWriter error, bool logsDetails) : ILogger
 {
     private const string EraseLine = "\r\e[K";
 
@@ -32,6 +32,10 @@ internal sealed class Terminal(TextWriter output, TextWriter error, bool logsDet
     public static string Format(DateTimeOffset? time) => TimeArguments.Format(time?.ToUnixTimeMilliseconds() ?? 0) ?? "-";
 
     public static string Format(long? number) => number?.ToString(CultureInfo.InvariantCulture) ?? "-";
+
+    /// <summary>Replaces the operator's field in a remedy with the flags that have the same purpose.</summary>
+    public static string Adapt(string message) =>
+        message.Replace("encryption.previousKeySecretRefs", "--encryption-key-file or --previous-key-files", StringComparison.Ordinal);
 
     public void Write(string result) => WriteLine(output, result);
 
@@ -71,7 +75,7 @@ internal sealed class Terminal(TextWriter output, TextWriter error, bool logsDet
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
         if (IsEnabled(logLevel))
-            Say((logLevel >= LogLevel.Warning ? "warning: " : "") + formatter(state, null));
+            Say((logLevel >= LogLevel.Warning ? "warning: " : "") + Adapt(formatter(state, null)));
     }
 
     public IDisposable? BeginScope<TState>(TState state)
