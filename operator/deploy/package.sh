@@ -35,6 +35,7 @@ with_progress 'compiling the server' dotnet publish datastore/Server -c Release 
 ln -s Raft.Server "$work/$name/raft-server"
 with_progress 'compiling the agent' \
   dotnet publish datastore/Agent -c Release -p:ForImage=true --output "$work/$name/agent" --nologo -v quiet
+rm -f "$work/$name"/agent/{librocksdb-*,packages.*.lock.json}
 ln -s agent/Raft.Agent "$work/$name/raft-agent"
 cp LICENSE NOTICE docs/examples/*.service docs/examples/*.timer "$work/$name"
 tar -C "$work" --owner=0 --group=0 --mode=u+w,go-w,a+rX --sort=name -czf "$packages/$name.tar.gz" "$name"

@@ -18,4 +18,17 @@ public sealed class CurveTests
 
         Assert.Equal(fails, curve.FindProblem() is not null);
     }
+
+    [Theory]
+    [InlineData(40, false)]
+    [InlineData(45, true)]
+    public void Only_growth_between_the_bursts_counts(double lastLevel, bool grows)
+    {
+        var curve = new Curve("descriptors", string.Empty) { HasBursts = true };
+        for (var quarter = 1; quarter <= 3; quarter++)
+            curve.Samples.AddRange([40, 40, 40, 400]);
+        curve.Samples.AddRange([lastLevel, lastLevel, 400, 400]);
+
+        Assert.Equal(grows, curve.FindProblem() is not null);
+    }
 }

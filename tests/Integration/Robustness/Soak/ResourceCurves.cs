@@ -15,7 +15,7 @@ internal sealed class ResourceCurves(TestbedMember member)
 
     public IReadOnlyList<Curve> All { get; } =
     [
-        new("anonymous memory", " MiB"), new("descriptors", ""), new("threads", ""), new("metric series", ""),
+        new("anonymous memory", " MiB"), new("descriptors", "") { HasBursts = true }, new("threads", ""), new("metric series", ""),
         new("disk without the spare log", " MiB"), new("spare log", " MiB", SpareLogMebibytes),
     ];
 

@@ -107,6 +107,20 @@ public sealed class ReadinessTests
         Assert.Equal(Failed, Judge(Planner.Plan(_run.Desired, observation, _run.Kubernetes.Now).Status.Conditions));
     }
 
+    [Theory]
+    [InlineData(0, "True")]
+    [InlineData(3600, "False")]
+    public void A_promoted_learner_counts_for_the_quorum_before_its_first_probe(int unreadyAfterSeconds, string available)
+    {
+        var observed = new ObservationBuilder(TestResources.Cluster(), members: 2)
+            .WithVolume(1, volume => volume with { CreatedAt = TestResources.Start })
+            .WithPod(1, pod => pod with { Ready = false, ReadyChangedAt = pod.CreatedAt + TimeSpan.FromSeconds(unreadyAfterSeconds) })
+            .WithReports(report => report with { IsReady = true });
+        observed.Now += TimeSpan.FromHours(1);
+
+        Assert.Equal(available, observed.Plan().Status.Condition(ConditionTypes.Available).Status);
+    }
+
     [Fact]
     public void A_cluster_stays_current_during_a_repair()
     {
