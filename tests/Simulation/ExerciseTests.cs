@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Reflection;
+using System.Text.RegularExpressions;
 using Raft.Consensus;
 using Raft.Simulation.Exercise;
 using Raft.World.Checks;
@@ -93,13 +94,16 @@ public sealed class ExerciseTests : IDisposable
 
         var (first, second) = (Run(wrong, "elections", expectedCode: 1), Run(wrong, " Elections", expectedCode: 1, givesHint: true));
 
-        Assert.Matches(@"FAILED: Leader Completeness\n  must hold: The leaders .*\n  happened:  member .*\n  seed: +\d+, ", first);
+        // An outdated leader lacks committed entries. If it lacks a membership change, it can also be the second leader of its term.
+        var report = Regex.Match(
+            first, @"FAILED: (Leader Completeness|Election Safety)\n  must hold: .+\n  happened:  member.*\n  seed: +\d+, ");
+        Assert.True(report.Success, first);
         Assert.DoesNotContain("Hint for", first, StringComparison.Ordinal);
         Assert.StartsWith(
             "Hint for IsUpToDate: ", Assert.Single(second.Split('\n'), line => line.StartsWith("Hint", StringComparison.Ordinal)));
         var page = File.ReadAllText(Path.Combine(_pages.FullName, "elections.html"));
         Assert.Contains("\"opensAtViolation\":true", page, StringComparison.Ordinal);
-        Assert.Contains("Leader Completeness: member", page, StringComparison.Ordinal);
+        Assert.Contains($"{report.Groups[1]}: member", page, StringComparison.Ordinal);
     }
 
     [Fact]

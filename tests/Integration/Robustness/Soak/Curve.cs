@@ -10,7 +10,7 @@ internal sealed record Curve(string Name, string Unit, double? Bound = null)
 
     /// <summary>
     /// Whether the deliberate leaks multiply this resource while they last. A mean would then measure their duration, which depends on the
-    /// machine's load, so the lower quartile stands for a quarter.
+    /// machine's load, so each quarter is judged by its lower quartile.
     /// </summary>
     public bool HasBursts { get; init; }
 
