@@ -287,25 +287,30 @@ public sealed class RpcAccessTests : IAsyncLifetime
             case MethodType.ClientStreaming:
                 using (var call = invoker.AsyncClientStreamingCall(method, null, options))
                 {
-                    try
-                    {
-                        await call.RequestStream.WriteAsync(request);
-                        await call.RequestStream.CompleteAsync();
-                    }
-                    catch (Exception error) when (error is RpcException or InvalidOperationException)
-                    {
-                        // The server can reject a call before it has read the request. The response contains the reason.
-                    }
-
+                    await SendAsync(call.RequestStream, request, completes: true);
                     return await call;
                 }
 
             default:
                 using (var call = invoker.AsyncDuplexStreamingCall(method, null, options))
                 {
-                    await call.RequestStream.WriteAsync(request);
+                    await SendAsync(call.RequestStream, request, completes: false);
                     return await call.ResponseStream.MoveNext(Stop) ? call.ResponseStream.Current : [];
                 }
+        }
+    }
+
+    private static async Task SendAsync(IClientStreamWriter<byte[]> stream, byte[] request, bool completes)
+    {
+        try
+        {
+            await stream.WriteAsync(request);
+            if (completes)
+                await stream.CompleteAsync();
+        }
+        catch (Exception error) when (error is RpcException or InvalidOperationException)
+        {
+            // The server can reject a call before it has read the request. The response contains the reason.
         }
     }
 

@@ -82,9 +82,16 @@ public sealed class ReleasedInterfaceTests
             return ByteString.Empty;
         using var bytes = new MemoryStream();
         using var output = new CodedOutputStream(bytes);
-        var isDelimited = field.FieldType is FieldType.Message or FieldType.String or FieldType.Bytes;
-        output.WriteTag(field.FieldNumber, isDelimited ? WireFormat.WireType.LengthDelimited : WireFormat.WireType.Varint);
-        if (isDelimited)
+        var type = field.FieldType switch
+        {
+            FieldType.Message or FieldType.String or FieldType.Bytes => WireFormat.WireType.LengthDelimited,
+            FieldType.Fixed64 => WireFormat.WireType.Fixed64,
+            _ => WireFormat.WireType.Varint,
+        };
+        output.WriteTag(field.FieldNumber, type);
+        if (type == WireFormat.WireType.Fixed64)
+            output.WriteFixed64(1);
+        else if (type == WireFormat.WireType.LengthDelimited)
             output.WriteBytes(field.FieldType == FieldType.Message ? Encode(rest) : ByteString.CopyFromUtf8("x"));
         else
             output.WriteUInt32(1);
