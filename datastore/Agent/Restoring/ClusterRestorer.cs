@@ -155,7 +155,7 @@ internal sealed class ClusterRestorer(
         return result with { Warning = warning, IsTimeAmbiguous = true };
     }
 
-    /// <summary>Retention on another machine may have deleted the backup. That is no damage, and no reason for an older state.</summary>
+    /// <summary>Retention on another machine may have deleted the backup. That is not damage, so do not use an older state.</summary>
     private async Task ThrowIfDeletedAsync(StoredBackup backup, CancellationToken cancellationToken)
     {
         var folder = new BackupFolder(repository, backup.Location);
