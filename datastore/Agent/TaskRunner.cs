@@ -2,6 +2,7 @@
 
 using Raft.Agent.Archiving;
 using Raft.Agent.Backups;
+using Raft.Agent.Following;
 using Raft.Agent.Layout;
 using Raft.Agent.Mirroring;
 using Raft.Agent.Restoring;
@@ -49,7 +50,7 @@ internal sealed class TaskRunner(ILogger logger)
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
             logger.LogInformation("Stopped {Task} on request", name);
-            return task is ArchiveTask or MirrorTask
+            return task is ArchiveTask or MirrorTask or FollowTask
                 ? new()
                 : Fail(new(AgentFailureReason.Interrupted, "The agent was stopped before it completed its task."));
         }
@@ -118,6 +119,17 @@ internal sealed class TaskRunner(ILogger logger)
                 await new Mirror(mirror, Report, logger).RunAsync(cancellationToken);
                 return new();
 
+            case ImportTask import:
+                await using (var importer = new Importer(import, Report, logger))
+                {
+                    var imported = await importer.RunAsync(cancellationToken);
+                    await importer.HandOverAsync(cancellationToken);
+                    return new() { Restore = imported };
+                }
+
+            case FollowTask follow:
+                await SourceFollower.RunUntilStoppedAsync(follow, logger, cancellationToken);
+                return new();
             case RollbackTask rollback:
                 var prefixRollback = new PrefixRollback(rollback, store => Open(store), Safeguards, Report, Time, logger);
                 return new() { Rollback = await prefixRollback.RunAsync(cancellationToken) };

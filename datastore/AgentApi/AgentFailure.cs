@@ -44,6 +44,12 @@ public enum AgentFailureReason
 
     /// <summary>Several states fit the time of a rollback, because clocks were wrong.</summary>
     TargetAmbiguous,
+
+    /// <summary>The source of a standby cannot be reached, rejects the agent, or does not serve.</summary>
+    SourceUnusable,
+
+    /// <summary>A promotion was rejected or abandoned.</summary>
+    PromotionFailed,
 }
 
 /// <param name="Message">States the cause and the remedy, and names the affected object.</param>

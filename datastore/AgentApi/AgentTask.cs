@@ -16,6 +16,8 @@ namespace Raft.AgentApi;
 [JsonDerivedType(typeof(ArchiveTask), "archive")]
 [JsonDerivedType(typeof(MirrorTask), "mirror")]
 [JsonDerivedType(typeof(RollbackTask), "rollback")]
+[JsonDerivedType(typeof(ImportTask), "import")]
+[JsonDerivedType(typeof(FollowTask), "follow")]
 public abstract record AgentTask : AgentMessage
 {
     /// <summary>The file that receives the <see cref="AgentResult"/>.</summary>
@@ -74,6 +76,9 @@ public sealed record RestoreTask(
 {
     /// <summary>The operator's user, which gets the root role if the restored data enables authentication.</summary>
     public string? RootUser { get; init; }
+
+    /// <summary>True in the recovery of a standby or a frozen source, which then remains one.</summary>
+    public bool? KeepsStandby { get; init; }
 
     /// <summary>If set, the restore creates this snapshot file instead, and ignores the member and the IDs.</summary>
     public string? SnapshotFile { get; init; }

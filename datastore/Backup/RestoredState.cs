@@ -2,6 +2,8 @@
 
 using Raft.Backup.Bolt;
 using Raft.KeyValue;
+using Raft.KeyValue.Auth;
+using Raft.KeyValue.Requests;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -106,6 +108,20 @@ public sealed class RestoredState : IDisposable
         return true;
     });
 
+    /// <summary>Makes the imported snapshot of a source the data of its standby.</summary>
+    public void BeginFollowing(StandbyState state) => _machine.Change(transaction => transaction.BeginFollowing(state));
+
+    /// <summary>Applies what the source has changed since its snapshot.</summary>
+    /// <returns>The reason why the changes were not applied, or null.</returns>
+    public StoreError? Follow(SourceChanges changes, WriteLimits limits) => ConvertErrors(() =>
+    {
+        var command = new Command { Standby = new() { Changes = changes }, Identity = new() { User = AuthState.Root } };
+        var error = RequestShape.TouchesFewKeys(command) ? null : Read(view => view.CheckFootprint(command, limits));
+        if (error is null)
+            _machine.Change(transaction => error = transaction.Apply(command).Error);
+        return error;
+    });
+
     /// <summary>Opens a view of the current state. Dispose of it before this object.</summary>
     public StoreView OpenView() => _machine.OpenView();
 
@@ -131,11 +147,11 @@ public sealed class RestoredState : IDisposable
     }
 
     /// <summary>Turns the store into the durable initial state of a new cluster, and closes it.</summary>
-    public async Task FormClusterAsync(IReadOnlyList<Member> members, long revisionBump, string rootUser = "")
+    public async Task FormClusterAsync(IReadOnlyList<Member> members, long revisionBump, string rootUser = "", bool keepsStandby = false)
     {
         try
         {
-            await InitialState.RestoreAsync(_store, members, revisionBump, rootUser).ConfigureAwait(false);
+            await InitialState.RestoreAsync(_store, members, revisionBump, rootUser, keepsStandby).ConfigureAwait(false);
         }
         catch (Exception error) when (RestoreErrors.FromStateMachine(error) is { } converted)
         {

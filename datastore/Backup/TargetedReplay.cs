@@ -63,7 +63,11 @@ internal sealed class TargetedReplay
 
         _isNextPastTarget = Target.PointCase == Point.Revision && _machine.PreviewRevision(entry) > _limit;
         if (_isNextPastTarget)
-            return;
+        {
+            entry = OfflineStateMachine.CutAfter(entry, (long)_limit);
+            if (_machine.Revision == _limit || _machine.PreviewRevision(entry) > _limit)
+                return;
+        }
         if (onChange is not null && _machine.PreviewChanges(entry) is ({ } command, var changes))
         {
             foreach (var change in changes)

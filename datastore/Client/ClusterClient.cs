@@ -23,6 +23,9 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
 
     public IReadOnlyList<MemberChannel> Members => members;
 
+    /// <summary>The member that gets the next call.</summary>
+    public MemberChannel CurrentMember => members[Volatile.Read(ref _current)];
+
     private CallInvoker Current => _channels[Volatile.Read(ref _current)].CreateCallInvoker();
 
     /// <summary>Sends a request that is safe to repeat to one member after the other, until one of them answers.</summary>

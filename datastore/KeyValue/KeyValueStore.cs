@@ -5,8 +5,10 @@ using Raft.KeyValue.Layout;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Sessions;
+using Raft.KeyValue.Standby;
 using Raft.KeyValue.Tenants;
 using Raft.KeyValue.Writing;
+using Raft.Protocol.V1;
 
 namespace Raft.KeyValue;
 
@@ -50,7 +52,7 @@ public sealed class KeyValueStore
     {
         (_ordered, _sessionLimits, _cache) = (ordered, sessionLimits, cache);
         State = StoreState.Read(ordered);
-        (Auth, Quotas) = (AuthState.Load(Reader, State.Auth), QuotaSet.Load(Reader));
+        (Auth, Quotas, Standby) = (AuthState.Load(Reader, State.Auth), QuotaSet.Load(Reader), StandbyTable.Load(Reader));
         _latest = RevisionTimes.ReadBack(Reader, Revision).FirstOrDefault();
     }
 
@@ -75,12 +77,15 @@ public sealed class KeyValueStore
 
     public QuotaSet Quotas { get; private set; }
 
+    /// <summary>The state of a standby or of a frozen source. Do not modify it.</summary>
+    public StandbyState Standby { get; private set; }
+
     internal StoreState State { get; private set; }
 
     private CommittedReader Reader => new(_ordered, _cache, State.Revision);
 
     /// <summary>Starts a transaction. Only one transaction can be open at a time, so any uncommitted transaction is discarded.</summary>
-    public StoreTransaction Begin() => new(_overlay, Reader, State, Auth, Quotas, _sessionLimits, _latest);
+    public StoreTransaction Begin() => new(_overlay, Reader, State, Auth, Quotas, _sessionLimits, _latest, Standby);
 
     /// <summary>Writes all of the transaction's changes atomically. The transaction does not accept commands afterwards.</summary>
     /// <returns>Whether there were any changes.</returns>
@@ -97,6 +102,7 @@ public sealed class KeyValueStore
             _cache?.Update(batch, state.Revision);
         _ordered.Write(batch);
         (State, Auth, Quotas, _latest) = (state, transaction.Auth, transaction.Quotas, transaction.LatestMoment);
+        Standby = transaction.Standby;
         _overlay.Begin(Reader); // releases the batch, which can be large
         return true;
     }
@@ -109,7 +115,7 @@ public sealed class KeyValueStore
     {
         State = StoreState.Read(_ordered);
         _cache?.Reset(State.Revision);
-        (Auth, Quotas) = (AuthState.Load(Reader, State.Auth), QuotaSet.Load(Reader));
+        (Auth, Quotas, Standby) = (AuthState.Load(Reader, State.Auth), QuotaSet.Load(Reader), StandbyTable.Load(Reader));
         _latest = RevisionTimes.ReadBack(Reader, Revision).FirstOrDefault();
     }
 }

@@ -10,6 +10,7 @@ using Raft.KeyValue.Reading;
 using Raft.KeyValue.ReleasedLogs;
 using Raft.KeyValue.Requests;
 using Raft.KeyValue.Sessions;
+using Raft.KeyValue.Standby;
 using Raft.KeyValue.Tenants;
 using Raft.KeyValue.Writing;
 using Raft.Protocol.Etcd;
@@ -25,7 +26,7 @@ namespace Raft.KeyValue;
 /// The caller can store its own values in the same transaction. A member stores the applied index this way, so that the index always
 /// matches the data.
 /// </remarks>
-public sealed class StoreTransaction
+public sealed partial class StoreTransaction
 {
     private readonly Overlay _overlay;
     private readonly ByteArena _arena = new();
@@ -34,6 +35,7 @@ public sealed class StoreTransaction
     private readonly AuthTable _auth;
     private readonly QuotaLedger _quotas;
     private readonly TimeRecorder _times;
+    private readonly StandbyTable _standby;
     private List<LeaseChange>? _leaseChanges;
     private StoreState _state;
     private OperationCounts _operations;
@@ -41,7 +43,7 @@ public sealed class StoreTransaction
 
     internal StoreTransaction(
         Overlay overlay, CommittedReader committed, StoreState state, AuthState auth, QuotaSet quotas, SessionLimits sessionLimits,
-        WriteMoment latest)
+        WriteMoment latest, StandbyState standby)
     {
         _overlay = overlay;
         _overlay.Begin(committed);
@@ -50,6 +52,7 @@ public sealed class StoreTransaction
         _auth = new AuthTable(_overlay, auth);
         _quotas = new QuotaLedger(_overlay, quotas);
         _times = new TimeRecorder(_overlay, latest);
+        _standby = new StandbyTable(_overlay, standby);
     }
 
     /// <summary>Whether the following commands record the times of their revisions. This depends on the cluster version.</summary>
@@ -83,7 +86,8 @@ public sealed class StoreTransaction
     public long PendingBytes => _arena.AllocatedBytes + _overlay.LoadedValueBytes;
 
     /// <summary>The lowest cluster version whose members can read the store.</summary>
-    public uint ClusterVersionMin => Quotas.Count > 0 ? Protocol.ClusterVersion.Quotas
+    public uint ClusterVersionMin => Standby.CalculateSize() > 0 ? Protocol.ClusterVersion.Standby
+        : Quotas.Count > 0 ? Protocol.ClusterVersion.Quotas
         : _state.SeparatesValues ? Protocol.ClusterVersion.SeparateValues
         : Protocol.ClusterVersion.Initial;
 
@@ -106,6 +110,7 @@ public sealed class StoreTransaction
         or Command.OperationOneofCase.KeepAliveSession
         or Command.OperationOneofCase.LeaseGrant or Command.OperationOneofCase.LeaseRevoke
         or Command.OperationOneofCase.Downgrade or Command.OperationOneofCase.RaiseRevision or Command.OperationOneofCase.SetQuota
+        or Command.OperationOneofCase.Standby
         || AuthTable.IsSupported(command.OperationCase);
 
     /// <summary>
@@ -125,10 +130,14 @@ public sealed class StoreTransaction
     /// </exception>
     public CommandResult Apply(Command command)
     {
-        var (earlierEvents, earlierUnixMs) = (_events.Count, _sessions.State.ClockUnixMs);
+        var (earlierEvents, earlierRevision, earlierUnixMs) = (_events.Count, Revision, _sessions.State.ClockUnixMs);
         var result = Dispatch(command);
         if (RecordsTimes && _events.Count > earlierEvents && command.TimeUnixMs > 0)
-            _times.Add(Revision, command.TimeUnixMs, earlierUnixMs);
+        {
+            for (var revision = earlierRevision + 1; revision <= Revision; revision++)
+                _times.Add(revision, command.TimeUnixMs, earlierUnixMs);
+        }
+
         return result;
     }
 
@@ -180,9 +189,12 @@ public sealed class StoreTransaction
     /// revisions again with different data. If the amount is positive, all earlier revisions become compacted. A watch that resumes at an
     /// earlier revision is then canceled instead of silently missing changes.
     /// </param>
-    public void ResetForRestore(long revisionBump)
+    /// <param name="keepsStandby">Whether a standby or a frozen source remains one. A standby keeps the revision of its source.</param>
+    public void ResetForRestore(long revisionBump, bool keepsStandby = false)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(revisionBump);
+        ResetStandby(keepsStandby);
+        revisionBump = Standby.IsStandby ? 0 : revisionBump;
         foreach (var alarm in AlarmRecords.List(_overlay, AlarmType.None))
             _overlay.Delete(AlarmRecords.Key(alarm.Alarm, alarm.MemberID));
         _state = _state with { Alarms = ActiveAlarms.None, Revision = checked(_state.Revision + revisionBump) };
@@ -193,6 +205,8 @@ public sealed class StoreTransaction
     /// <summary>Lets a user administer restored data that enables authentication. A new user has no password.</summary>
     public void GrantRootForRestore(string user)
     {
+        if (Standby.IsStandby && user.Length > 0)
+            _standby.Change(next => next.RootUser = user);
         if (!_auth.State.IsEnabled || user.Length == 0)
             return;
         _auth.Apply(new Command { AuthUserAdd = new() { Name = user, Options = new() { NoPassword = true } } }); // may exist already
@@ -233,18 +247,18 @@ public sealed class StoreTransaction
         var user = command.Identity?.User ?? "";
         return command.OperationCase switch
         {
-            Command.OperationOneofCase.OpenSession => _sessions.Open(command.OpenSession, user).ToCommandResult(),
+            Command.OperationOneofCase.OpenSession when Standby.Serves => _sessions.Open(command.OpenSession, user).ToCommandResult(),
             Command.OperationOneofCase.KeepAliveSession => _sessions.KeepAlive(command.KeepAliveSession, user).ToCommandResult(),
             Command.OperationOneofCase.CloseSession => _sessions.Close(command.CloseSession, user).ToCommandResult(),
 
             // Ignore the session stamp, because granting a second token on a retry is harmless.
             Command.OperationOneofCase.GrantToken => _auth.Apply(command),
-            _ when command.Session is not null => _sessions.ExecuteOnce(command, user, CheckCost, Execute),
-            _ => CheckCost(command) is { } expensive ? new CommandResult(null, expensive) : Execute(command),
+            _ when command.Session is not null => _sessions.ExecuteOnce(command, user, Admit, Execute),
+            _ => Admit(command) is { } rejection ? new CommandResult(null, rejection) : Execute(command),
         };
     }
 
-    private StoreError? CheckCost(Command command) => CostLimitReplay.Check(command, _overlay, _state);
+    private StoreError? Admit(Command command) => CheckServing(command) ?? CostLimitReplay.Check(command, _overlay, _state);
 
     private CommandResult Execute(Command command)
     {
@@ -267,6 +281,7 @@ public sealed class StoreTransaction
         Command.OperationOneofCase.LeaseRevoke => LeaseRevoke(command.LeaseRevoke.ID, command.RevocationBatch).ToCommandResult(),
         Command.OperationOneofCase.Downgrade => Downgrade(command.Downgrade).ToCommandResult(),
         Command.OperationOneofCase.SetQuota => SetQuota(command.SetQuota).ToCommandResult(),
+        Command.OperationOneofCase.Standby => ChangeStandby(command.Standby, command.TimeUnixMs).ToCommandResult(),
         _ when AuthTable.IsSupported(command.OperationCase) => _auth.Apply(command),
         _ => throw new NotSupportedException(
             $"Unknown command {command.OperationCase}. A member with a newer version may have proposed it."),

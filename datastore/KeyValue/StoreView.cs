@@ -10,6 +10,7 @@ using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Requests;
 using Raft.KeyValue.Sessions;
+using Raft.KeyValue.Standby;
 using Raft.KeyValue.Tenants;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -51,6 +52,9 @@ public sealed class StoreView : IDisposable
     public bool IsConverting => Reader.TryGet(KeyLayout.Conversion.Span, out _);
 
     public DowngradeInfo Downgrade => DowngradeRecord.Read(Reader);
+
+    /// <summary>The state of a standby or of a frozen source.</summary>
+    public StandbyState Standby => StandbyTable.Load(Reader);
 
     internal CommittedReader Reader
     {

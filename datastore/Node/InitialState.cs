@@ -47,16 +47,18 @@ public static class InitialState
     /// <param name="state">The store that contains the backup data.</param>
     /// <param name="members">The initial members.</param>
     /// <param name="revisionBump">See <see cref="StoreTransaction.ResetForRestore"/>.</param>
+    /// <param name="keepsStandby">See <see cref="StoreTransaction.ResetForRestore"/>.</param>
     /// <returns>The initial revision of the new cluster.</returns>
     /// <exception cref="InvalidDataException">The store does not contain any member state.</exception>
-    public static async Task<long> RestoreAsync(IStateStore state, IReadOnlyList<Member> members, long revisionBump, string rootUser = "")
+    public static async Task<long> RestoreAsync(
+        IStateStore state, IReadOnlyList<Member> members, long revisionBump, string rootUser = "", bool keepsStandby = false)
     {
         using var store = new ConcurrentStore(state);
         if (AppliedRecord.Read(store) == AppliedRecord.None)
             throw new InvalidDataException("it does not contain the state of a member");
 
         var transaction = store.Begin();
-        transaction.ResetForRestore(revisionBump);
+        transaction.ResetForRestore(revisionBump, keepsStandby);
         transaction.GrantRootForRestore(rootUser);
         await WriteAsync(state, store, transaction, members).ConfigureAwait(false);
         return store.Revision;
@@ -69,7 +71,7 @@ public static class InitialState
         directory.Set(members);
         directory.Write(transaction);
         var configuration = new Configuration([.. members.Select(member => new MemberId(member.ID))], []);
-        var version = state.Compresses ? ClusterVersion.Compression : transaction.ClusterVersionMin;
+        var version = Math.Max(state.Compresses ? ClusterVersion.Compression : 0, transaction.ClusterVersionMin);
         new AppliedRecord(Origin, configuration) { ClusterVersion = version }.Write(transaction);
         store.Commit(transaction);
         await state.FlushAsync().ConfigureAwait(false);

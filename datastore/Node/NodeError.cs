@@ -28,6 +28,10 @@ public sealed record NodeError(NodeErrorKind Kind, string Message)
     /// <summary>The request timed out while there was no leader. It has not taken effect.</summary>
     public static readonly NodeError NoLeader = Unavailable("no leader");
 
+    /// <summary>The cluster is a standby or a frozen source, so the lease was not renewed.</summary>
+    public static readonly NodeError RenewalsStopped =
+        new(NodeErrorKind.Unavailable, "raftserver: this cluster is a standby or is frozen, and renews no leases");
+
     /// <summary>A new leader has overwritten the request's log entry.</summary>
     public static readonly NodeError LeaderChanged = Unavailable("leader changed");
 

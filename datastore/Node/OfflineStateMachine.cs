@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Google.Protobuf;
 using Raft.Consensus;
 using Raft.KeyValue;
 using Raft.Node.Applying;
@@ -58,6 +59,17 @@ public sealed class OfflineStateMachine : IDisposable
     /// <summary>Returns the revision that the store would have after the next entry, without changing the store.</summary>
     public long PreviewRevision(LogEntry entry) => Preview(ReadCommand(entry)).Revision;
 
+    /// <summary>Removes the revisions after a limit from the entry of a standby. No other entry creates more than one revision.</summary>
+    public static LogEntry CutAfter(LogEntry entry, long revision)
+    {
+        if (ReadCommand(entry) is not { Standby.Changes.Revisions: var parts } command)
+            return entry;
+
+        while (parts.Count > 0 && parts[^1].Revision > revision)
+            parts.RemoveAt(parts.Count - 1);
+        return entry with { Data = command.ToByteArray() };
+    }
+
     /// <summary>Returns the next entry's command and the changes that it would make. They are valid until the next call.</summary>
     public (Command? Command, IReadOnlyList<StoreEvent> Changes) PreviewChanges(LogEntry entry)
     {
@@ -86,6 +98,14 @@ public sealed class OfflineStateMachine : IDisposable
             transaction.CompactStep(KeysPerStepMax);
             _store.Commit(transaction);
         }
+    }
+
+    /// <summary>Changes the store without a log entry. This is safe only before the data belongs to a cluster.</summary>
+    public void Change(Action<StoreTransaction> change)
+    {
+        var transaction = _store.Begin();
+        change(transaction);
+        _store.Commit(transaction);
     }
 
     public void Dispose() => _store.Dispose();

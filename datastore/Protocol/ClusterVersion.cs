@@ -41,13 +41,17 @@ public static class ClusterVersion
     /// <summary>The first version in which a change of users or roles does not reject the commands of other users.</summary>
     public const uint PasswordStamps = 7;
 
+    /// <summary>The first version in which a cluster can be a standby, or be frozen for the promotion of one.</summary>
+    public const uint Standby = 8;
+
     /// <summary>The highest version that this software supports.</summary>
-    public const uint Latest = 7;
+    public const uint Latest = 8;
 
     /// <summary>Returns the lowest version whose members understand the operation and all fields of a command.</summary>
     public static uint RequiredBy(Command command) => command.OperationCase switch
     {
         Command.OperationOneofCase.RaiseClusterVersion => Math.Max(3, command.RaiseClusterVersion.Version),
+        Command.OperationOneofCase.Standby => Standby,
         _ when command is { Identity.HasPasswordStamp: true } or { GrantToken.HasPasswordStamp: true } => PasswordStamps,
         Command.OperationOneofCase.SetQuota => Quotas,
         _ when command.Origin is not null || command.PermitsPassword => OriginsAndHealth,

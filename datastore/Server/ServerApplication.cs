@@ -156,6 +156,7 @@ internal static class ServerApplication
             .AddServiceOptions<ClusterService>(ErrorInterceptor.Use)
             .AddServiceOptions<MaintenanceService>(ErrorInterceptor.Use)
             .AddServiceOptions<MigrationService>(ErrorInterceptor.Use)
+            .AddServiceOptions<StandbyService>(ErrorInterceptor.Use)
             .AddServiceOptions<BootstrapService>(service =>
             {
                 ErrorInterceptor.Use(service);
@@ -194,6 +195,7 @@ internal static class ServerApplication
         clients.MapGrpcService<ClusterService>();
         clients.MapGrpcService<MaintenanceService>();
         clients.MapGrpcService<MigrationService>();
+        clients.MapGrpcService<StandbyService>();
         clients.MapGrpcService<SessionsService>();
         clients.MapGrpcService<MemberStatusService>();
         clients.MapGrpcService<ArchiveService>();

@@ -5,6 +5,7 @@ using Raft.KeyValue.Auth;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Sessions;
 using Raft.KeyValue.Tenants;
+using Raft.Protocol.V1;
 
 namespace Raft.Serving;
 
@@ -31,6 +32,7 @@ public sealed class ConcurrentStore : IDisposable
     private TaskCompletionSource _authChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private QuotaSet _quotas;
     private TaskCompletionSource _quotaChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile StandbyState _standby;
     private long _writtenBytes;
 
     /// <summary>
@@ -52,7 +54,7 @@ public sealed class ConcurrentStore : IDisposable
         _ordered = ordered;
         _cache = new VersionCache(cacheBytes);
         _store = new KeyValueStore(ordered, SessionLimits.Default, _cache);
-        (_auth, _quotas) = (_store.Auth, _store.Quotas);
+        (_auth, _quotas, _standby) = (_store.Auth, _store.Quotas, _store.Standby);
         _summaries = new KeySummaries(Revision, OpenView, RetireView);
         _live = new LiveSize(OpenView);
     }
@@ -74,6 +76,9 @@ public sealed class ConcurrentStore : IDisposable
 
     /// <summary>The current limits of the quotas.</summary>
     public QuotaSet Quotas => Volatile.Read(ref _quotas);
+
+    /// <inheritdoc cref="KeyValueStore.Standby"/>
+    public StandbyState Standby => _standby;
 
     /// <summary>Completes when <see cref="Quotas"/> changes next.</summary>
     public Task NextQuotaChange => Volatile.Read(ref _quotaChange).Task;
@@ -168,6 +173,7 @@ public sealed class ConcurrentStore : IDisposable
         if (Interlocked.Exchange(ref _auth, _store.Auth) != _store.Auth)
             Interlocked.Exchange(ref _authChange, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         RetireView();
+        _standby = _store.Standby;
         if (Interlocked.Exchange(ref _quotas, _store.Quotas) != _store.Quotas)
             Interlocked.Exchange(ref _quotaChange, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }

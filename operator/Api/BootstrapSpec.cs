@@ -7,8 +7,8 @@ namespace Raft.Operator.Api;
 
 /// <summary>The data from which a new cluster starts.</summary>
 [ValidationRule(
-    "(has(self.backup) ? 1 : 0) + (has(self.etcd) ? 1 : 0) + (has(self.etcdSnapshot) ? 1 : 0) == 1",
-    message: "set exactly one of backup, etcd and etcdSnapshot")]
+    "(has(self.backup) ? 1 : 0) + (has(self.etcd) ? 1 : 0) + (has(self.etcdSnapshot) ? 1 : 0) + (has(self.follow) ? 1 : 0) == 1",
+    message: "set exactly one of backup, etcd, etcdSnapshot and follow")]
 public sealed class BootstrapSpec
 {
     /// <summary>The default revision bump. It exceeds the number of writes that a restore or a recovery is expected to lose.</summary>
@@ -19,11 +19,38 @@ public sealed class BootstrapSpec
     [Description("Restores a backup of a RaftCluster.")]
     public BackupBootstrapSpec? Backup { get; set; }
 
-    [Description("Copies the data of a running etcd cluster.")]
+    [Description("Mirrors a running etcd cluster, or one prefix of it. Unlike follow, it needs no root role, and changes the revisions.")]
     public EtcdBootstrapSpec? Etcd { get; set; }
 
     [Description("Restores a file from `etcdctl snapshot save`.")]
     public EtcdSnapshotBootstrapSpec? EtcdSnapshot { get; set; }
+
+    [Description(
+        "Makes the cluster a standby of etcd or of another RaftCluster, until `kubectl raft promote`. Removing the field only stops "
+        + "the agent, and changing it never imports again.")]
+    public FollowSpec? Follow { get; set; }
+}
+
+/// <summary>The source of a standby.</summary>
+public sealed class FollowSpec
+{
+    public const int DefaultPromotionTimeoutSeconds = 120;
+
+    [Description("Client URLs of the source.")]
+    [Required]
+    [Items(minItems: 1, maxItems: 16)]
+    public IList<string> Endpoints { get; set; } = [];
+
+    [Description("Secret (ca.crt, and optionally tls.crt and tls.key) for connections to the source.")]
+    public LocalReference? TlsSecretRef { get; set; }
+
+    [Description("Secret (username, password) of a user with the root role in the source.")]
+    public LocalReference? UserSecretRef { get; set; }
+
+    [Description("Longest time for which a planned promotion freezes a source that is still running, before it gives up.")]
+    [RangeMinimum(1)]
+    [DefaultValue(DefaultPromotionTimeoutSeconds)]
+    public int PromotionTimeoutSeconds { get; set; } = DefaultPromotionTimeoutSeconds;
 }
 
 /// <summary>Selects the backup to restore.</summary>

@@ -78,7 +78,7 @@ public sealed class RaftClusterSpec
     [JsonConverter(typeof(TimeConverter))]
     public DateTime? RestartAt { get; set; }
 
-    [Description("Data from which a new cluster starts. If unset, it starts empty. The field is ignored once the data has been loaded.")]
+    [Description("Data from which a new cluster starts. If unset, it starts empty. The field never loads data a second time.")]
     public BootstrapSpec? Bootstrap { get; set; }
 
     [Description("Replacement of failed members, and recovery from quorum loss.")]

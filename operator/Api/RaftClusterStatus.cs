@@ -14,7 +14,7 @@ public sealed class RaftClusterStatus
 {
     [Description(
         "Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Degraded, QuorumLost, Hibernated, Waking, Paused, "
-        + "Invalid or Deleting.")]
+        + "Invalid or Deleting. In place of Running, a standby has Following or Stalled, and its frozen source has Frozen.")]
     public string? Phase { get; set; }
 
     [Description("Generation of the resource that this status describes.")]
@@ -38,6 +38,10 @@ public sealed class RaftClusterStatus
     [Description("Progress and result of the restore or the migration.")]
     [XMapType(XMapType.Atomic)]
     public BootstrapStatus? Bootstrap { get; set; }
+
+    [Description("State of a standby, or of a source that is frozen for the promotion of one.")]
+    [XMapType(XMapType.Atomic)]
+    public StandbyStatus? Standby { get; set; }
 
     [Description("State of the latest recovery from quorum loss. Unset if the operator has never proposed one.")]
     public RecoveryStatus? Recovery { get; set; }
@@ -271,6 +275,9 @@ public static class ConditionTypes
 
     /// <summary>A member's PVC is marked for deletion, and only its pod still holds it.</summary>
     public const string VolumeDeleting = "VolumeDeleting";
+
+    /// <summary>A standby receives the revisions of its source. Absent unless the cluster is or was a standby, or is frozen.</summary>
+    public const string Following = "Following";
 
     /// <summary>The pods are stopped on request. Absent until this is first requested.</summary>
     public const string Hibernated = "Hibernated";

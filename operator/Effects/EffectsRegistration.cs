@@ -44,6 +44,7 @@ internal static class EffectsRegistration
         .AddSingleton<ObjectDeleter>()
         .AddSingleton<VolumeWriter>()
         .AddSingleton<BootstrapExecutor>()
+        .AddSingleton<StandbyExecutor>()
         .AddSingleton<UpgradeExecutor>()
         .AddSingleton<RecoveryExecutor>()
         .AddSingleton<CertificateIssuer>()

@@ -34,6 +34,8 @@ internal sealed record ClusterNames(string Cluster, string Namespace)
 
     public string MirrorDeployment => $"{Cluster}-mirror";
 
+    public string FollowDeployment => $"{Cluster}-follow";
+
     /// <summary>Returns the name of a pod, which is also the name of its member.</summary>
     public string Pod(int ordinal) => string.Create(CultureInfo.InvariantCulture, $"{Cluster}-{ordinal}");
 

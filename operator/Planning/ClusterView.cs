@@ -122,6 +122,12 @@ internal sealed class ClusterView
     /// <inheritdoc cref="MemberReport.AreVolumesFull"/>
     public bool AreVolumesFull => Leader?.Identity?.Status?.AreVolumesFull == true;
 
+    /// <summary>The leader's report. Null without a leader, and in an ordinary cluster.</summary>
+    public StandbyView? Standby => Leader?.Identity?.Status?.Standby;
+
+    /// <summary>The leader's report or, without a leader, the last one.</summary>
+    public StandbyStatus? StandbyStatus => Leader is null ? Status.Standby : Standby?.Status;
+
     /// <inheritdoc cref="MemberReport.CorruptMembers"/>
     public IEnumerable<MemberId?> CorruptMembers => Leader?.Identity?.Status?.CorruptMembers ?? [];
 

@@ -88,6 +88,9 @@ internal static class Labels
     /// <summary>PVC annotation: the UID of a canary pod and its <see cref="CanaryVerdict"/>, separated by a space.</summary>
     public const string Verification = "raft.io/verification";
 
+    /// <summary>RaftCluster annotation: a <see cref="PromotionRequest"/> from a user. The operator removes it.</summary>
+    public const string Promote = "raft.io/promote";
+
     /// <summary>RaftCluster annotation: set to <c>true</c> by a user to complete a migration from etcd.</summary>
     public const string Cutover = "raft.io/cutover";
 

@@ -28,6 +28,8 @@ internal sealed record Plan(string Rule, Step Step, RaftClusterStatus Status)
         // Poll while the NOSPACE alarm is active, because no event signals that the store has shrunk enough for the alarm to be disarmed.
         Step.Nothing when IsTrue(ConditionTypes.NoSpace) || IsTrue(ConditionTypes.Reconciling) || AwaitsFreeNode =>
             RequeueIntervals.Medium,
+        // The status of a standby shows its lag.
+        Step.Nothing when Status.Standby.IsStandby() && !(UntilRestart < RequeueIntervals.Long) => RequeueIntervals.Long,
         Step.Nothing when UntilRestart < RequeueIntervals.Settled => UntilRestart.Value,
         Step.Nothing => RequeueIntervals.Settled,
         _ => TimeSpan.Zero,

@@ -6,13 +6,14 @@ using Raft.Operator.Api;
 namespace Raft.Operator.Planning;
 
 /// <summary>
-/// The parts of a RaftCluster that authorize a restore, a migration or a recovery. The resource version cannot serve this purpose, because
-/// every status update changes it.
+/// The parts of a RaftCluster that authorize a restore, a migration, a promotion or a recovery. The resource version cannot serve this
+/// purpose, because every status update changes it.
 /// </summary>
 internal sealed record PlanBasis(
-    long? Generation, string? Approval, string? ClusterId, bool? Bootstrapped, bool? Mirroring, RecoveryStatus? Recovery)
+    long? Generation, string? Approval, string? ClusterId, bool? Bootstrapped, bool? Mirroring, RecoveryStatus? Recovery,
+    string? Promotion)
 {
     public static PlanBasis Of(RaftCluster cluster) => new(
         cluster.Metadata.Generation, cluster.GetAnnotation(Labels.ApproveRecovery), cluster.Status?.ClusterId, cluster.Status?.Bootstrapped,
-        cluster.Status?.Mirroring, cluster.Status?.Recovery);
+        cluster.Status?.Mirroring, cluster.Status?.Recovery, cluster.GetAnnotation(Labels.Promote));
 }

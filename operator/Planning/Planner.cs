@@ -71,6 +71,8 @@ internal static class Planner
         new("first member", Barrier: static view => Dependencies.Blocks(view, Work.Bootstrap),
         [
             new("stuck pod", StuckPodRule.ReplaceOutdatedPod, Phases.Updating, Dependencies.CanReplacePods),
+            new("promotion", StandbyRule.Promote),
+            new("standby", StandbyRule.RunAgent),
             new("restore", RestoreRule.Decide),
         ]),
         new("formation", Barrier: static view => !view.Bootstrapped || Dependencies.IsRecovering(view),

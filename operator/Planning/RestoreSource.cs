@@ -17,6 +17,9 @@ internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long Bu
         ? cluster.Status.Recovery is { State: RecoveryStates.Reforming, Backup: not null }
         : cluster.Spec.Bootstrap is { Etcd: null } || cluster.Status?.Bootstrap?.StartedAt is not null;
 
+    /// <summary>Whether a required restore reads a running source. The recovery of a standby reads its backup.</summary>
+    public static bool IsImport(RaftCluster cluster) => cluster is { Spec.Bootstrap.Follow: not null, Status: not { Bootstrapped: true } };
+
     /// <summary>Returns null if the spec does not specify data to restore, or if the RaftBackup is missing or incomplete.</summary>
     /// <param name="named">The RaftBackup that the spec refers to, if any.</param>
     public static RestoreSource? Find(RaftCluster cluster, RaftBackup? named)

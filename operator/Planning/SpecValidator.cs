@@ -49,7 +49,8 @@ internal static partial class SpecValidator
         }
 
         // spec.bootstrap is ignored after the bootstrap, so an invalid value must not block repairs.
-        if (spec.Bootstrap is { } bootstrap && cluster.Status is not { Bootstrapped: true, Mirroring: not true })
+        if (spec.Bootstrap is { } bootstrap
+            && (cluster.Status is not { Bootstrapped: true, Mirroring: not true } || cluster.Status.Standby.IsStandby()))
             problems.AddRange(ValidateBootstrap(bootstrap));
         if (spec.ServerOptions is { } options)
             problems.AddRange(ValidateOptions(options));
@@ -99,12 +100,13 @@ internal static partial class SpecValidator
 
     private static IEnumerable<string> ValidateBootstrap(BootstrapSpec bootstrap)
     {
-        if (CountSet(bootstrap.Backup, bootstrap.Etcd, bootstrap.EtcdSnapshot) != 1)
-            yield return "spec.bootstrap must contain exactly one of backup, etcd and etcdSnapshot";
-        foreach (var endpoint in bootstrap.Etcd?.Endpoints ?? [])
+        if (CountSet(bootstrap.Backup, bootstrap.Etcd, bootstrap.EtcdSnapshot, bootstrap.Follow) != 1)
+            yield return "spec.bootstrap must contain exactly one of backup, etcd, etcdSnapshot and follow";
+        var field = $"spec.bootstrap.{(bootstrap.Etcd is null ? "follow" : "etcd")}.endpoints";
+        foreach (var endpoint in bootstrap.Etcd?.Endpoints ?? bootstrap.Follow?.Endpoints ?? [])
         {
             if (!Uri.TryCreate(endpoint, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))
-                yield return $"spec.bootstrap.etcd.endpoints is invalid: expected http://host:port or https://host:port, got '{endpoint}'";
+                yield return $"{field} is invalid: expected http://host:port or https://host:port, got '{endpoint}'";
         }
 
         if (bootstrap.Backup is not { } backup)

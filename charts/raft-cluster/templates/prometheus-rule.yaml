@@ -67,6 +67,14 @@ spec:
         summary: One node or zone holds a majority of cluster {{ $cluster }}.
         description: The members are healthy, but a single failure would stop the cluster.
         runbook_url: {{ $runbooks }}/RaftQuorumAtRisk.md
+    - alert: RaftStandbyLagging
+      expr: min by (namespace, cluster) (raft_server_standby_lag_seconds{ {{- $of -}} }) > 60
+      for: 2m
+      labels: {severity: warning}
+      annotations:
+        summary: Standby {{ $cluster }} is more than a minute behind its source.
+        description: A forced promotion would lose the later writes. Once the source has compacted them, the standby cannot catch up.
+        runbook_url: {{ $runbooks }}/RaftStandbyLagging.md
     - alert: RaftDataCorrupt
       expr: max by (namespace, cluster) (raft_server_corrupt_alarms{ {{- $of -}} }) > 0
       labels: {severity: critical}

@@ -21,7 +21,7 @@ internal static class AgentCommand
         string[] arguments, Func<string, string?> environment, TextWriter output, TextWriter error, CancellationToken stop)
     {
         // RootCommand would mistake ".Agent" in the name of the executable for a file extension.
-        var root = new Command("raft-agent", "Verified backups, point-in-time recovery and rollbacks.") { new HelpOption() };
+        var root = new Command("raft-agent", "Verified backups, point-in-time recovery, rollbacks and standbys.") { new HelpOption() };
         foreach (var flag in ConnectionFlags.All.Concat(StoreFlags.All).Concat(CommandContext.Flags))
             root.Add(flag);
         (Command Command, Func<CommandContext, Task<int>> RunAsync)[] commands =
@@ -29,6 +29,7 @@ internal static class AgentCommand
             (TakeBackupCommand.Create(), TakeBackupCommand.RunAsync), (ArchiveCommand.Create(), ArchiveCommand.RunAsync),
             (ListCommand.Create(), ListCommand.RunAsync), (VerifyCommand.Create(), VerifyCommand.RunAsync),
             (RestoreFileCommand.Create(), RestoreFileCommand.RunAsync), (PrefixRollbackCommand.Create(), PrefixRollbackCommand.RunAsync),
+            (FollowCommand.Create(), FollowCommand.RunAsync), (PromoteCommand.Create(), PromoteCommand.RunAsync),
         ];
         foreach (var (command, _) in commands)
             root.Add(command);
@@ -38,7 +39,7 @@ internal static class AgentCommand
             return parsed.Invoke(new() { Output = output, Error = error });
 
         var (selected, runAsync) = Array.Find(commands, one => one.Command == parsed.CommandResult.Command);
-        var terminal = new CommandOutput(output, error, logsDetails: selected?.Name == ArchiveCommand.Name);
+        var terminal = new CommandOutput(output, error, logsDetails: selected?.Name is ArchiveCommand.Name or FollowCommand.Name);
         var call = new CommandContext(parsed, environment, terminal, stop);
         try
         {

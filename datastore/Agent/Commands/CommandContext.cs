@@ -39,12 +39,7 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
 
     public ConnectionFlags Connection => field ??= ConnectionFlags.Read(parsed, environment);
 
-    public MemberAccess Members => new([.. Connection.Urls.Select(static url => new AgentEndpoint(url.Authority, url.AbsoluteUri))])
-    {
-        Credentials = new(
-            Connection.Certificates.AuthorityFile, Connection.Certificates.CertificateFile, Connection.Certificates.KeyFile,
-            Connection.User),
-    };
+    public MemberAccess Members => ToAccess(Connection);
 
     /// <summary>The components of <c>--cluster</c>: the namespace, the name and the ID. Those that it omits are null.</summary>
     private (string? Namespace, string? Name, string? Id) Selection => GetSetting(Cluster)?.Trim('/').Split('/') switch
@@ -60,6 +55,14 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
     public static Option<string> Setting(string name, string description) =>
         new($"--{name}") { Description = $"{description} Variable: {VariableOf(name)}.", Recursive = true };
 
+    public static MemberAccess ToAccess(ConnectionFlags flags) =>
+        new([.. flags.Urls.Select(static url => new AgentEndpoint(url.Authority, url.AbsoluteUri))])
+        {
+            Credentials = new(flags.Certificates.AuthorityFile, flags.Certificates.CertificateFile, flags.Certificates.KeyFile, flags.User),
+        };
+
+    public ConnectionFlags Get(ConnectionOptions flags) => flags.Read(parsed, environment);
+
     public T? Get<T>(Option<T> flag) => parsed.GetValue(flag);
 
     public T? Get<T>(Argument<T> argument) => parsed.GetValue(argument);
@@ -70,8 +73,10 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
     public string? Variable(string name) => environment(name)?.Trim() is [_, ..] text ? text : null;
 
     /// <summary>The temporary directory often is in memory, and too small for a store.</summary>
-    public ScratchFolder CreateScratch() =>
-        new(GetSetting(Scratch) ?? Variable("TMPDIR") ?? (Directory.Exists("/var/tmp") ? "/var/tmp" : Path.GetTempPath()));
+    public string GetScratchParent() =>
+        GetSetting(Scratch) ?? Variable("TMPDIR") ?? (Directory.Exists("/var/tmp") ? "/var/tmp" : Path.GetTempPath());
+
+    public ScratchFolder CreateScratch() => new(GetScratchParent());
 
     public BackupRepository OpenStore() => new TaskRunner(terminal).Open(Store);
 

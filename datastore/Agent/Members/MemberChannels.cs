@@ -13,9 +13,9 @@ internal static class MemberChannels
     public static GrpcChannel Open(this MemberAccess access, AgentEndpoint endpoint, string? userDirectory = null) =>
         Describe(access, endpoint, CreateLogin(access, userDirectory)).Open();
 
-    public static ClusterClient OpenAll(this MemberAccess access)
+    public static ClusterClient OpenAll(this MemberAccess access, string? userDirectory = null)
     {
-        var login = CreateLogin(access, directory: null);
+        var login = CreateLogin(access, userDirectory);
         return new([.. access.Endpoints.Select(endpoint => Describe(access, endpoint, login))]);
     }
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Security.Cryptography;
+using Google.Protobuf;
 using Grpc.Core;
 using Raft.Client;
+using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Agent.Mirroring;
@@ -18,10 +20,7 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
     {
         try
         {
-            foreach (var role in (await source.Auth.RoleListAsync(new(), source.Options)).Roles)
-                await CopyRoleAsync(role);
-            foreach (var user in (await source.Auth.UserListAsync(new(), source.Options)).Users)
-                await CopyUserAsync(user);
+            await CopyAsync(removes: false, keptUser: null);
             return true;
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.PermissionDenied)
@@ -29,6 +28,10 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
             return false;
         }
     }
+
+    /// <summary>Also removes what the source lacks, except for root, which authentication may need.</summary>
+    /// <param name="keptUser">A user of the target that remains as it is.</param>
+    public Task SynchronizeAsync(string keptUser) => CopyAsync(removes: true, keptUser);
 
     /// <summary>Returns the target's users, or null if an administrator has already enabled authentication.</summary>
     public async Task<IReadOnlyList<string>?> ListUnprotectedUsersAsync()
@@ -45,28 +48,7 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
         }
     }
 
-    private async Task CopyRoleAsync(string role)
-    {
-        await IgnoreExistingAsync(target.Auth.RoleAddAsync(new() { Name = role }, target.Options));
-        foreach (var permission in (await source.Auth.RoleGetAsync(new() { Role = role }, source.Options)).Perm)
-        {
-            // Some etcd versions use the empty key as the start of the entire keyspace, but RoleGrantPermission rejects an empty key.
-            if (permission.Key.IsEmpty)
-                permission.Key = MirroredRange.All.Start;
-            await target.Auth.RoleGrantPermissionAsync(new() { Name = role, Perm = permission }, target.Options);
-        }
-    }
-
-    private async Task CopyUserAsync(string user)
-    {
-        // A user that is created without a password can never be given one, so set a random password.
-        var request = new AuthUserAddRequest { Name = user, Password = RandomNumberGenerator.GetHexString(64) };
-        await IgnoreExistingAsync(target.Auth.UserAddAsync(request, target.Options));
-        foreach (var role in (await source.Auth.UserGetAsync(new() { Name = user }, source.Options)).Roles)
-            await target.Auth.UserGrantRoleAsync(new() { User = user, Role = role }, target.Options);
-    }
-
-    private static async Task IgnoreExistingAsync<T>(AsyncUnaryCall<T> add)
+    public static async Task IgnoreExistingAsync<T>(AsyncUnaryCall<T> add)
     {
         try
         {
@@ -76,5 +58,60 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
         {
             // An interrupted cutover or an administrator has already created the user or role.
         }
+    }
+
+    private async Task CopyAsync(bool removes, string? keptUser)
+    {
+        var (roles, ownRoles) = (await ListRolesAsync(source), await ListRolesAsync(target));
+        foreach (var role in roles)
+            await CopyRoleAsync(role, exists: ownRoles.Contains(role), removes);
+        var (users, ownUsers) = (await ListUsersAsync(source), await ListUsersAsync(target));
+        foreach (var user in users.Where(user => user != keptUser))
+            await CopyUserAsync(user, exists: ownUsers.Contains(user), removes);
+        if (!removes)
+            return;
+
+        foreach (var user in ownUsers.Except(users).Except([keptUser, AuthState.Root]))
+            await target.Auth.UserDeleteAsync(new() { Name = user }, target.Options);
+        foreach (var role in ownRoles.Except(roles).Except([AuthState.Root]))
+            await target.Auth.RoleDeleteAsync(new() { Role = role }, target.Options);
+    }
+
+    private static async Task<HashSet<string>> ListRolesAsync(MirrorConnection cluster) =>
+        [.. (await cluster.Auth.RoleListAsync(new(), cluster.Options)).Roles];
+
+    private static async Task<HashSet<string>> ListUsersAsync(MirrorConnection cluster) =>
+        [.. (await cluster.Auth.UserListAsync(new(), cluster.Options)).Users];
+
+    private async Task CopyRoleAsync(string role, bool exists, bool removes)
+    {
+        if (!exists)
+            await IgnoreExistingAsync(target.Auth.RoleAddAsync(new() { Name = role }, target.Options));
+        var wanted = (await source.Auth.RoleGetAsync(new() { Role = role }, source.Options)).Perm;
+        var own = (await target.Auth.RoleGetAsync(new() { Role = role }, target.Options)).Perm;
+
+        // Some etcd versions use the empty key as the start of the entire keyspace, but RoleGrantPermission rejects an empty key.
+        foreach (var permission in wanted.Concat(own).Where(static permission => permission.Key.IsEmpty))
+            permission.Key = MirroredRange.All.Start;
+        foreach (var permission in wanted.Except(own))
+            await target.Auth.RoleGrantPermissionAsync(new() { Name = role, Perm = permission }, target.Options);
+        foreach (var (key, end) in own.Select(RangeOf).Except(wanted.Select(RangeOf)).Where(_ => removes))
+            await target.Auth.RoleRevokePermissionAsync(new() { Role = role, Key = key, RangeEnd = end }, target.Options);
+
+        static (ByteString, ByteString) RangeOf(Permission permission) => (permission.Key, permission.RangeEnd);
+    }
+
+    private async Task CopyUserAsync(string user, bool exists, bool removes)
+    {
+        // A user that is created without a password can never be given one, so set a random password.
+        var request = new AuthUserAddRequest { Name = user, Password = RandomNumberGenerator.GetHexString(64) };
+        if (!exists)
+            await IgnoreExistingAsync(target.Auth.UserAddAsync(request, target.Options));
+        var wanted = (await source.Auth.UserGetAsync(new() { Name = user }, source.Options)).Roles;
+        var own = (await target.Auth.UserGetAsync(new() { Name = user }, target.Options)).Roles;
+        foreach (var role in wanted.Except(own))
+            await target.Auth.UserGrantRoleAsync(new() { User = user, Role = role }, target.Options);
+        foreach (var role in own.Except(wanted).Where(role => removes && (user, role) != (AuthState.Root, AuthState.Root)))
+            await target.Auth.UserRevokeRoleAsync(new() { Name = user, Role = role }, target.Options);
     }
 }

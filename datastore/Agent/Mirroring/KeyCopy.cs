@@ -5,29 +5,47 @@ using Pair = Raft.Protocol.Etcd.KeyValue;
 namespace Raft.Agent.Mirroring;
 
 /// <summary>
-/// Synchronizes the target's keys with a source range as of one revision, ignoring leases. Only the differences are written, so a retry
-/// does not repeat the writes of an interrupted copy.
+/// Synchronizes the target's keys with a source range, ignoring leases. Only the differences are written, so a retry does not repeat the
+/// writes of an interrupted copy.
 /// </summary>
-internal static class KeyCopy
+/// <remarks>
+/// Each page is read at the source's current revision, so compactions do not disturb the copy. After each page, the watch brings all keys
+/// to that revision. The target therefore ends with the source's state at the revision of the last page.
+/// </remarks>
+internal sealed class KeyCopy(MirrorConnection source, MirrorConnection target, MirrorWriter writer, ChangeFollower changes)
 {
-    /// <param name="source">The source's keys, sorted.</param>
     /// <param name="onPair">Called for each key of the source.</param>
-    public static async Task RunAsync(IAsyncEnumerable<Pair> source, MirrorConnection target, MirrorWriter writer, Action<Pair>? onPair)
+    /// <returns>False if a compaction has overtaken the watch.</returns>
+    public async Task<bool> RunAsync(MirroredRange range, Action<Pair>? onPair, CancellationToken cancellationToken)
     {
-        await writer.CommitAsync(writer.Checkpoint with { IsCopied = false });
-        await foreach (var (wanted, existing) in KeyComparison.AlignAsync(source, target.ReadRangeAsync(MirroredRange.All, revision: 0)))
+        var start = MirroredRange.All.Start;
+        await foreach (var page in source.ReadPagesAsync(range))
         {
-            if (wanted is null)
-            {
-                await writer.AddAsync(MirrorWriter.Delete(existing!.Key));
-                continue;
-            }
+            var end = page.More ? MirroredRange.After(page.Kvs[^1].Key) : MirroredRange.All.End;
+            var pairs = page.Kvs.Where(static pair => pair.Key != MirrorCheckpoint.Key).ToAsyncEnumerable();
+            await foreach (var (wanted, existing) in KeyComparison.AlignAsync(pairs, target.ReadRangeAsync(new(start, end))))
+                await CopyAsync(wanted, existing, onPair);
 
-            onPair?.Invoke(wanted);
-            if (existing is not { Lease: 0 } || existing.Value != wanted.Value)
-                await writer.AddAsync(MirrorWriter.Put(wanted.Key, wanted.Value));
+            // The watch may change the same keys, and the next page is compared with the result.
+            await writer.CommitAsync();
+            if (!await changes.FollowAsync(until: page.Header.Revision, cancellationToken))
+                return false;
+            start = end;
         }
 
-        await writer.CommitAsync();
+        return true;
+    }
+
+    private async Task CopyAsync(Pair? wanted, Pair? existing, Action<Pair>? onPair)
+    {
+        if (wanted is null)
+        {
+            await writer.AddAsync(MirrorWriter.Delete(existing!.Key));
+            return;
+        }
+
+        onPair?.Invoke(wanted);
+        if (existing is not { Lease: 0 } || existing.Value != wanted.Value)
+            await writer.AddAsync(MirrorWriter.Put(wanted.Key, wanted.Value));
     }
 }

@@ -16,34 +16,33 @@ internal sealed class LeaseCopy(MirrorConnection source, MirrorConnection target
 {
     private const int ConcurrentLeases = 64;
 
-    private readonly Dictionary<long, List<ByteString>> _keys = [];
+    private readonly Dictionary<ByteString, long> _leaseOfKey = [];
+    private readonly List<long> _listed = [];
 
-    public void AddKey(Pair pair)
+    /// <summary>Records the latest state of a key.</summary>
+    public void SetKey(Pair pair)
     {
         if (pair.Lease == 0)
-            return;
-        _keys.TryAdd(pair.Lease, []);
-        _keys[pair.Lease].Add(pair.Key);
+            _leaseOfKey.Remove(pair.Key);
+        else
+            _leaseOfKey[pair.Key] = pair.Lease;
     }
 
-    public async Task AddLeasesWithoutKeysAsync()
-    {
-        foreach (var lease in (await source.Leases.LeaseLeasesAsync(new(), source.Options)).Leases)
-            _keys.TryAdd(lease.ID, []);
-    }
+    public async Task AddLeasesWithoutKeysAsync() =>
+        _listed.AddRange((await source.Leases.LeaseLeasesAsync(new(), source.Options)).Leases.Select(static lease => lease.ID));
 
     /// <returns>The number of keys that were deleted because their lease expired or was revoked in the source cluster.</returns>
     public async Task<int> RunAsync(MirrorWriter writer)
     {
-        var deleted = 0;
-        foreach (var ids in _keys.Keys.Chunk(ConcurrentLeases))
+        var (deleted, keys) = (0, _leaseOfKey.ToLookup(static one => one.Value, static one => one.Key));
+        foreach (var ids in _leaseOfKey.Values.Union(_listed).Chunk(ConcurrentLeases))
         {
             var (sourceOptions, targetOptions) = (source.Options, target.Options);
             var granted = await Task.WhenAll(ids.Select(id => TryGrantAsync(id, sourceOptions, targetOptions)));
             foreach (var (id, isGranted) in ids.Zip(granted))
             {
-                deleted += isGranted ? 0 : _keys[id].Count;
-                foreach (var key in _keys[id])
+                deleted += isGranted ? 0 : keys[id].Count();
+                foreach (var key in keys[id])
                 {
                     await writer.AddAsync(isGranted
                         ? new RequestOp { RequestPut = new() { Key = key, Lease = id, IgnoreValue = true } }

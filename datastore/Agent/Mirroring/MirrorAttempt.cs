@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.AgentApi;
+using Pair = Raft.Protocol.Etcd.KeyValue;
 
 namespace Raft.Agent.Mirroring;
 
@@ -17,26 +18,25 @@ internal sealed class MirrorAttempt(
         if (await MirrorWriter.OpenAsync(target, CreateCheckpointAsync) is not { } writer)
             return await DescribeResultAsync(new(MirrorState.Completed), []);
 
-        var needsCopy = !writer.Checkpoint.IsCopied || writer.Checkpoint.Prefix != _prefix;
-        while (true)
+        var needsCopy = task.Cutover || !writer.Checkpoint.IsCopied || writer.Checkpoint.Prefix != _prefix;
+        for (; ; needsCopy = true)
         {
             var revision = await ReadSourceRevisionAsync(writer.Checkpoint);
-            if (needsCopy)
-                await CopyAsync(writer, revision);
-            var follower = new ChangeFollower(source, _range, writer, current => report(GetProgress(writer.Checkpoint, current)));
-            if (await follower.FollowAsync(task.Cutover ? revision : long.MaxValue, cancellationToken))
-                return await CutOverAsync(writer);
+            var leases = task.Cutover ? new LeaseCopy(source, target) : null;
+            if (await FollowAsync(writer, needsCopy ? revision : null, leases, cancellationToken))
+                return await CutOverAsync(writer, leases!);
+
             logger.LogWarning("The source has compacted revision {Revision}; comparing all keys again", writer.Checkpoint.Revision);
-            needsCopy = true;
         }
     }
 
-    private static MirrorProgress GetProgress(MirrorCheckpoint checkpoint, long sourceRevision) => new(MirrorState.Following)
-    {
-        SourceRevision = sourceRevision,
-        AppliedRevision = checkpoint.Revision,
-        SplitRevisions = checkpoint.SplitRevisions,
-    };
+    private static MirrorProgress GetProgress(MirrorCheckpoint checkpoint, long sourceRevision) =>
+        new(checkpoint.IsCopied ? MirrorState.Following : MirrorState.Copying)
+        {
+            SourceRevision = sourceRevision,
+            AppliedRevision = checkpoint.IsCopied ? checkpoint.Revision : 0,
+            SplitRevisions = checkpoint.SplitRevisions,
+        };
 
     private async Task<MirrorCheckpoint> CreateCheckpointAsync() =>
         new(MirrorCheckpoint.CurrentVersion, (await source.ReadHeaderAsync(_range)).ClusterId, _prefix);
@@ -54,25 +54,39 @@ internal sealed class MirrorAttempt(
                 + "new cluster.");
     }
 
-    private async Task CopyAsync(MirrorWriter writer, long revision)
+    /// <summary>Returns true once the target is ready for the cutover, and false if a compaction has overtaken the watch.</summary>
+    /// <param name="copyFrom">The source's revision, if all keys must be compared.</param>
+    /// <remarks>
+    /// The cutover compares all keys once more, so that the result does not depend on the earlier watch. In older versions of etcd, a
+    /// progress notification can overtake events.
+    /// </remarks>
+    private async Task<bool> FollowAsync(MirrorWriter writer, long? copyFrom, LeaseCopy? leases, CancellationToken cancellationToken)
     {
-        logger.LogInformation("Copying the keys at revision {Revision}", revision);
-        report(GetProgress(writer.Checkpoint, revision) with { State = MirrorState.Copying, AppliedRevision = 0 });
-        await KeyCopy.RunAsync(source.ReadRangeAsync(_range, revision), target, writer, onPair: null);
-        await writer.CommitAsync(writer.Checkpoint with { Prefix = _prefix, Revision = revision, IsCopied = true });
+        if (copyFrom is { } revision)
+        {
+            logger.LogInformation("Copying the keys from revision {Revision} on", revision);
+            await writer.CommitAsync(writer.Checkpoint with { Revision = revision, IsCopied = false });
+            report(GetProgress(writer.Checkpoint, revision));
+        }
+
+        Action<Pair>? onPair = leases is null ? null : leases.SetKey;
+        using var changes = new ChangeFollower(source, _range, writer, current => report(GetProgress(writer.Checkpoint, current)), onPair);
+        if (copyFrom is not null)
+        {
+            if (!await new KeyCopy(source, target, writer, changes).RunAsync(_range, onPair, cancellationToken))
+                return false;
+            await writer.CommitAsync(writer.Checkpoint with { Prefix = _prefix, IsCopied = true });
+        }
+
+        return task.Cutover || await changes.FollowAsync(long.MaxValue, cancellationToken);
     }
 
-    /// <remarks>
-    /// Compares all keys once more, so that the result does not depend on the watch. In older versions of etcd, a progress notification
-    /// can overtake events.
-    /// </remarks>
-    private async Task<MirrorProgress> CutOverAsync(MirrorWriter writer)
+    private async Task<MirrorProgress> CutOverAsync(MirrorWriter writer, LeaseCopy leases)
     {
         var revision = writer.Checkpoint.Revision;
         logger.LogInformation("Cutting over at revision {Revision}", revision);
         report(GetProgress(writer.Checkpoint, revision));
-        var leases = new LeaseCopy(source, target);
-        await KeyCopy.RunAsync(source.ReadRangeAsync(_range, revision), target, writer, leases.AddKey);
+
         var warnings = new List<string>();
         if (!await new AuthCopy(source, target).TryRunAsync())
             warnings.Add("Users and roles were not copied, because the mirror lacks the root role. Create them and enable authentication.");

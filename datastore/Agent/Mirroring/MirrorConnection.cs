@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Pair = Raft.Protocol.Etcd.KeyValue;
@@ -33,12 +32,13 @@ internal sealed class MirrorConnection(CallInvoker invoker, CancellationToken ca
     public async Task<ResponseHeader> ReadHeaderAsync(MirroredRange range) =>
         (await Keys.RangeAsync(new() { Key = range.Start, CountOnly = true }, Options)).Header;
 
-    /// <summary>
-    /// Reads a range, excluding the checkpoint key. The page size is adjusted dynamically, because the API limits the number of keys rather
-    /// than their size.
-    /// </summary>
+    /// <summary>Reads a range, excluding the checkpoint key.</summary>
     /// <param name="revision">The revision to read, or 0 to read each page at the current revision.</param>
-    public async IAsyncEnumerable<Pair> ReadRangeAsync(MirroredRange range, long revision)
+    public IAsyncEnumerable<Pair> ReadRangeAsync(MirroredRange range, long revision = 0) =>
+        ReadPagesAsync(range, revision).SelectMany(static page => page.Kvs).Where(static pair => pair.Key != MirrorCheckpoint.Key);
+
+    /// <summary>Reads each page when it is needed. Their size adapts, because the API limits only the number of keys.</summary>
+    public async IAsyncEnumerable<RangeResponse> ReadPagesAsync(MirroredRange range, long revision = 0)
     {
         var request = new RangeRequest { Key = range.Start, RangeEnd = range.End, Revision = revision, Limit = PageKeysInitial };
         while (true)
@@ -54,11 +54,11 @@ internal sealed class MirrorConnection(CallInvoker invoker, CancellationToken ca
                 continue;
             }
 
-            foreach (var pair in page.Kvs.Where(static pair => pair.Key != MirrorCheckpoint.Key))
-                yield return pair;
+            yield return page;
             if (!page.More)
                 yield break;
-            request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
+
+            request.Key = MirroredRange.After(page.Kvs[^1].Key);
             request.Limit = Math.Clamp(request.Limit * PageBytes / page.CalculateSize(), 1, Math.Min(2 * request.Limit, PageKeysMax));
         }
     }

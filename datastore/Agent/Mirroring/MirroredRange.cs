@@ -10,6 +10,9 @@ internal sealed record MirroredRange(ByteString Start, ByteString End)
 {
     public static MirroredRange All { get; } = new(ByteString.CopyFrom(0), ByteString.CopyFrom(0));
 
+    /// <summary>Returns the first key after the given one.</summary>
+    public static ByteString After(ByteString key) => ByteString.CopyFrom([.. key.Span, 0]);
+
     public static MirroredRange FromPrefix(string prefix)
     {
         if (prefix.Length == 0)

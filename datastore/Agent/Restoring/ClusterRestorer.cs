@@ -37,7 +37,14 @@ internal sealed class ClusterRestorer(
             return new() { StartedEmpty = true };
         }
 
-        return await RestoreAsync(name => new RestoreCall(member, task, name, report, cancellationToken), cancellationToken);
+        var end = new RestoreEnd
+        {
+            RevisionBump = task.BumpRevision,
+            RootUser = task.RootUser ?? "",
+            KeepsStandby = task.KeepsStandby == true,
+        };
+        return await RestoreAsync(
+            name => new RestoreCall(member, (task.ClusterId, task.MemberId), end, name, report, cancellationToken), cancellationToken);
     }
 
     /// <param name="begin">Starts an attempt to restore the named object.</param>

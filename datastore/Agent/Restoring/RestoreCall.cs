@@ -9,9 +9,11 @@ using Raft.Protocol.V1;
 namespace Raft.Agent.Restoring;
 
 /// <summary>A single <c>InitializeFrom</c> call. The member stays uninitialized unless <see cref="CompleteAsync"/> is called.</summary>
+/// <param name="identity">The IDs of the new cluster and its first member.</param>
 /// <param name="objectName">The name of the snapshot, for error messages.</param>
 internal sealed class RestoreCall(
-    Bootstrap.BootstrapClient member, RestoreTask task, string objectName, Action<AgentStatus> report, CancellationToken cancellationToken)
+    Bootstrap.BootstrapClient member, (ulong Cluster, ulong Member) identity, RestoreEnd end, string objectName, Action<AgentStatus> report,
+    CancellationToken cancellationToken)
     : IRestoreAttempt
 {
     private const int MessageBytesMax = 512 * 1024;
@@ -21,11 +23,14 @@ internal sealed class RestoreCall(
 
     private RestoreProgress _progress = new(0, 0, 0);
 
-    public async Task SendSnapshotAsync(RestoreStart start, Stream snapshot)
+    public Task SendSnapshotAsync(RestoreStart start, Stream snapshot) =>
+        SendSnapshotAsync(start, snapshot.ReadChunksAsync(cancellationToken));
+
+    public async Task SendSnapshotAsync(RestoreStart start, IAsyncEnumerable<ReadOnlyMemory<byte>> snapshot)
     {
-        (start.ClusterId, start.MemberId) = (task.ClusterId, task.MemberId);
+        (start.ClusterId, start.MemberId) = identity;
         await SendAsync(new() { Start = start });
-        await foreach (var chunk in snapshot.ReadChunksAsync(cancellationToken))
+        await foreach (var chunk in snapshot)
         {
             await SendAsync(new() { Snapshot = UnsafeByteOperations.UnsafeWrap(chunk) });
             Report(_progress with { Bytes = _progress.Bytes + chunk.Length, TotalBytes = start.SnapshotBytes });
@@ -46,9 +51,11 @@ internal sealed class RestoreCall(
         Report(_progress with { Entries = _progress.Entries + entries.Count });
     }
 
+    public Task SendChangesAsync(SourceChanges changes) => SendAsync(new() { Changes = changes });
+
     public async Task<InitializeFromResponse> CompleteAsync()
     {
-        await SendAsync(new() { End = new RestoreEnd { RevisionBump = task.BumpRevision, RootUser = task.RootUser ?? "" } });
+        await SendAsync(new() { End = end });
         await _call.RequestStream.CompleteAsync();
         return await ReceiveAsync();
     }

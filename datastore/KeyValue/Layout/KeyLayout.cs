@@ -16,7 +16,7 @@ namespace Raft.KeyValue.Layout;
 ///   V  main revision, sub revision               each key-value pair with a large value
 ///   c                                            the progress of the conversion from format 4
 ///   i  escaped user key, main and sub revision   history index: every 16th change to a key
-///   m  name                                      the state record, alarms, the enabled downgrade
+///   m  name                                      the state record, alarms, the enabled downgrade, the standby's records
 ///   n  name                                      node metadata: applied index, configuration, members
 ///   s  session                                   client sessions
 ///   a  session, sequence                         stored session responses
@@ -83,6 +83,9 @@ internal static class KeyLayout
 
     /// <summary>The key that stores the target version while a downgrade is enabled.</summary>
     public static readonly ReadOnlyMemory<byte> Downgrade = "mdowngrade"u8.ToArray();
+
+    /// <summary>The key of the state of a standby or of a frozen source, since cluster version 8.</summary>
+    public static readonly ReadOnlyMemory<byte> Standby = "mstandby"u8.ToArray();
 
     /// <summary>The key prefix for users. It is followed by the user name.</summary>
     public static readonly ReadOnlyMemory<byte> UserPrefix = "uu"u8.ToArray();
@@ -152,6 +155,9 @@ internal static class KeyLayout
     public static byte[] TimeKey(long revision) => Numbered(Times, (ulong)~revision);
 
     public static long RevisionOf(ReadOnlySpan<byte> timeKey) => ~BinaryPrimitives.ReadInt64BigEndian(timeKey[1..]);
+
+    /// <summary>Returns the key of the part of a source's revision that follows this many changes.</summary>
+    public static byte[] StagedKey(long offset) => [.. Standby.Span, .. Numbered((byte)'/', (ulong)offset)];
 
     public static byte[] SessionKey(ulong session) => Numbered(Sessions, session);
 

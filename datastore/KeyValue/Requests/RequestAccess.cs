@@ -27,7 +27,7 @@ internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, I
         Command.OperationOneofCase.DeleteRange => Check(command.DeleteRange),
         Command.OperationOneofCase.Txn => Check(command.Txn),
         Command.OperationOneofCase.Compact or Command.OperationOneofCase.Downgrade or Command.OperationOneofCase.RaiseRevision
-            or Command.OperationOneofCase.SetQuota => auth.CheckRoot(identity),
+            or Command.OperationOneofCase.SetQuota or Command.OperationOneofCase.Standby => auth.CheckRoot(identity),
         Command.OperationOneofCase.LeaseGrant => auth.CheckUser(identity),
         Command.OperationOneofCase.LeaseRevoke => CheckLease(command.LeaseRevoke.ID),
         Command.OperationOneofCase.OpenSession or Command.OperationOneofCase.CloseSession or Command.OperationOneofCase.KeepAliveSession =>

@@ -34,13 +34,16 @@ public readonly record struct WriteCost(
     {
         { Txn: { } txn } => !RequestShape.All(
             txn, static op => op is not ({ RequestPut.IgnoreValue: true } or { RequestDeleteRange.RangeEnd.IsEmpty: false })),
+        { Standby: not null } => !RequestShape.TouchesFewKeys(command),
         _ => command is { Put.IgnoreValue: true } or { DeleteRange.RangeEnd.IsEmpty: false } or { LeaseRevoke: { }, RevocationBatch: null },
     };
 
     /// <summary>Assumes that each operation moves the largest value that is stored inline to the history.</summary>
     public static WriteCost Estimate(Command command)
     {
-        var pairs = command.Txn is { } txn ? RequestShape.CountOperations(txn) : (long?)command.RevocationBatch?.Keys ?? 1;
+        var pairs = command.Txn is { } txn ? RequestShape.CountOperations(txn)
+            : command.Standby?.Changes is { } changes ? RequestShape.CountChanges(changes)
+            : (long?)command.RevocationBatch?.Keys ?? 1;
         return new(command.CalculateSize(), pairs * (PairOverheadBytes + StoredPair.InlineBytesMax));
     }
 

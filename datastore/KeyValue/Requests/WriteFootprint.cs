@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Leases;
 using Raft.KeyValue.Reading;
+using Raft.KeyValue.Standby;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
@@ -104,10 +105,26 @@ public sealed class WriteFootprint
             _total.Bytes = (long)Copies * _limits.ResponseFactor * txn.CalculateSize() * Math.Max(0, RangeOverlap.OfReads(txn) - 1);
             Add(txn);
         }
+        else if (command.Standby?.Changes is { } changes)
+        {
+            Add(changes);
+        }
         else if (command.LeaseRevoke is { } revoke && !TryAddWithAnyValues(revoke.ID))
         {
             foreach (var key in LeaseTable.Keys(_reader, revoke.ID).TakeWhile(_ => !IsExceeded))
                 AddReplaced(UnsafeByteOperations.UnsafeWrap(key), ByteString.Empty, isReturned: false);
+        }
+    }
+
+    /// <summary>The staged parts of a revision are loaded and written again when its last part arrives.</summary>
+    private void Add(SourceChanges changes)
+    {
+        var parts = StagedChanges.ReadParts(_reader).Concat(changes.Revisions.Select(static part => part.Changes));
+        foreach (var pair in parts.SelectMany(static part => part).Select(static change => change.Kv ?? new()).TakeWhile(_ => !IsExceeded))
+        {
+            _total.Bytes += Copies * (pair.Key.Length + pair.Value.Length);
+            _diskBytes += pair.Value.Length;
+            AddReplaced(pair.Key, ByteString.Empty, isReturned: false);
         }
     }
 

@@ -62,6 +62,15 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
             Start(id, lease, now);
     }
 
+    /// <summary>Discards all deadlines, and those that an earlier leader may still hand over.</summary>
+    public void Restart(LogIndex applied, long now)
+    {
+        foreach (var lease in _leases.Values)
+            (lease.Deadline, lease.GrantedBy) = (0, applied);
+        if (IsRunning)
+            Start(now);
+    }
+
     /// <summary>Stops lease expiry after this member has lost leadership.</summary>
     public void Stop()
     {
@@ -168,7 +177,7 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
         public long TtlMs => Math.Max(1, ttlSeconds) * MsPerSecond;
 
         /// <summary>An index at or after that of the grant.</summary>
-        public LogIndex GrantedBy => grantedBy;
+        public LogIndex GrantedBy { get; set; } = grantedBy;
 
         /// <summary>The tick at which the lease expires unless it is renewed.</summary>
         public long Deadline { get; set; }

@@ -61,6 +61,9 @@ internal sealed class LeaseExpiry
     /// <summary>Whether lease expiry is running, which is the case only on the leader.</summary>
     public bool IsRunning => _deadlines.IsRunning;
 
+    /// <summary>Whether leases neither expire nor can be renewed, because the cluster is a standby or is frozen.</summary>
+    public bool IsSuspended { get; private set; }
+
     /// <summary>The last term in which lease expiry has run on this member.</summary>
     public Term LastTerm { get; private set; }
 
@@ -72,6 +75,7 @@ internal sealed class LeaseExpiry
         using var view = _store.OpenView();
         _deadlines.Clear();
         _revoking.Clear();
+        IsSuspended = !_store.Standby.Serves;
         foreach (var lease in view.Leases())
             Apply(new LeaseChange(lease.Id, lease), applied);
     }
@@ -87,6 +91,13 @@ internal sealed class LeaseExpiry
                 (_, { IsRevoking: false }) => Counters with { Granted = Counters.Granted + 1 },
                 _ => Counters,
             };
+        }
+
+        // Clients could not renew their leases here before, so each one starts with its full TTL.
+        if (IsSuspended == _store.Standby.Serves)
+        {
+            IsSuspended = !IsSuspended;
+            _deadlines.Restart(applied, _clock.Now);
         }
     }
 
@@ -111,7 +122,7 @@ internal sealed class LeaseExpiry
     /// <summary>Proposes the revocations and the batch that are due, once the previous ones have been applied.</summary>
     public void Tick(EntryId applied)
     {
-        if (!_deadlines.IsRunning || _isMeasuring || applied.Index < _lastProposed.Index || _space.DelaysDeletes)
+        if (!_deadlines.IsRunning || IsSuspended || _isMeasuring || applied.Index < _lastProposed.Index || _space.DelaysDeletes)
             return;
 
         // The rates are per second, however long a tick is, and even if the previous proposals have taken several ticks.
@@ -131,7 +142,7 @@ internal sealed class LeaseExpiry
     }
 
     /// <inheritdoc cref="LeaseDeadlines.ListRemaining"/>
-    public List<(long Id, long RemainingMs)> ListRemaining() => _deadlines.ListRemaining(_clock.Now);
+    public List<(long Id, long RemainingMs)> ListRemaining() => IsSuspended ? [] : _deadlines.ListRemaining(_clock.Now);
 
     /// <summary>Lets leases continue with the ages that an earlier leader has handed over.</summary>
     public void Adopt(LeaseAges ages)
@@ -153,7 +164,7 @@ internal sealed class LeaseExpiry
     public LeaseTimeToLiveResponse GetTimeToLive(LeaseTimeToLiveRequest request)
     {
         if (_deadlines.GetTimeToLive(request.ID, _clock.Now) is { } time)
-            return new() { ID = request.ID, TTL = time.Remaining, GrantedTTL = time.Granted };
+            return new() { ID = request.ID, TTL = IsSuspended ? time.Granted : time.Remaining, GrantedTTL = time.Granted };
         using var view = _store.OpenView();
         return view.FindLease(request.ID) is { IsRevoking: true } lease
             ? new() { ID = request.ID, GrantedTTL = lease.TtlSeconds }

@@ -81,6 +81,8 @@ internal sealed class LeaseRequests(
             // This member may have lost leadership since the ReadIndex round.
             if (!expiry.IsRunning)
                 call.Reject(NodeError.NotLeader, isDefiniteError: true);
+            else if (request.LeaseKeepAlive is not null && expiry.IsSuspended)
+                call.Reject(NodeError.RenewalsStopped, isDefiniteError: true);
             else if (request.LeaseKeepAlive is { } renewal)
                 call.Complete(new() { LeaseKeepAlive = expiry.Renew(renewal) });
             else if (!halt.TryRun(() => call.Complete(new() { LeaseTimeToLive = expiry.GetTimeToLive(request.LeaseTimeToLive) })))

@@ -40,7 +40,8 @@ internal static class ForwardedResponse
         AuthRoleDeleteResponse delete => new() { Index = index.Value, AuthRoleDelete = delete },
         AuthRoleGrantPermissionResponse permission => new() { Index = index.Value, AuthRoleGrantPermission = permission },
         AuthRoleRevokePermissionResponse permission => new() { Index = index.Value, AuthRoleRevokePermission = permission },
-        MemberListResponse or SetQuotaResponse => new() { Index = index.Value }, // the proposer ignores the response
+        // The proposer ignores these responses.
+        MemberListResponse or SetQuotaResponse or StandbyStatus => new() { Index = index.Value },
         _ => throw new InvariantViolationException($"{response.Descriptor.Name} is not the response of a command"),
     };
 

@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Raft.KeyValue;
 using Raft.KeyValue.Requests;
+using Raft.KeyValue.Standby;
 using Raft.Node;
 using Raft.Protocol.V1;
 using Raft.Server.Accounting;
@@ -40,6 +41,13 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
         {
             // The members check again when they apply the command, but not if authentication is off by then.
             await WriteMeter.RequireAccessAsync(node, command);
+        }
+
+        if (!node.Store.Standby.Serves && command.Session is null && RequestShape.NeedsServing(command))
+        {
+            // This only keeps such writes out of the log. The barrier shows a promotion that another member has acknowledged.
+            await node.ReadBarrierAsync(deadline);
+            RpcErrors.ThrowIfError(StandbyErrors.ForClients(node.Store.Standby));
         }
 
         using var pass = RequestShape.WritesData(command) && !deadline.IsCleaningUp ? await EnterAsync(node, command, context) : null;

@@ -115,7 +115,7 @@ internal sealed class GrpcHealthService(Readiness readiness, IHostApplicationLif
 
     private HealthCheckResponse Now() => new()
     {
-        Status = readiness.GetReadinessError() is null
+        Status = (readiness.GetReadinessError() ?? readiness.StandbyError) is null
             ? HealthCheckResponse.Types.ServingStatus.Serving
             : HealthCheckResponse.Types.ServingStatus.NotServing,
     };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.KeyValue.Standby;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Server.Lifecycle;
@@ -44,6 +45,9 @@ internal sealed class Readiness(MemberHost host)
     public HealthCheck NonLearner => new(
         "non_learner", _ => new(host.Running is not { } member ? NotRunning : member.Node.Status.IsLearner ? "member is a learner" : null));
 
+    /// <summary>Why load balancers must avoid a standby or a frozen source, or null. Its pods stay ready for the agent.</summary>
+    public string? StandbyError => host.Running is { } member ? StandbyErrors.ForClients(member.Node.Store.Standby)?.Message : null;
+
     private bool IsDamaged => host.Running is { Store.Damage.IsFound: true };
 
     /// <summary>Describes why the member is not running.</summary>
@@ -75,6 +79,11 @@ internal sealed class Readiness(MemberHost host)
             {
                 return $"ALARM {alarm}";
             }
+        }
+
+        if (!serializable && StandbyError is { } standby)
+        {
+            return standby;
         }
 
         if (host is { Failure: null, Running.Health.Ailment: var ailment } && ailment.PreventsServing())
@@ -180,11 +189,11 @@ internal sealed class Readiness(MemberHost host)
         try
         {
             await member.Node.ReadBarrierAsync().WaitAsync(cancellation);
-            return member.Attributes.IsPending ? Unpublished : null;
+            return StandbyError ?? (member.Attributes.IsPending ? Unpublished : null);
         }
         catch (RequestRejectedException rejection)
         {
-            return rejection.Error == NodeError.NotForLearner ? GetReadinessError() : rejection.Error.Message;
+            return rejection.Error == NodeError.NotForLearner ? StandbyError ?? GetReadinessError() : rejection.Error.Message;
         }
     }
 }

@@ -173,6 +173,20 @@ internal sealed class RunningMember : IAsyncDisposable
         return member;
     }
 
+    /// <summary>Returns the state of a standby or a frozen source, with the revision at which it holds.</summary>
+    public StandbyStatus DescribeStandby(TimeProvider time)
+    {
+        using var view = Node.Store.OpenView();
+        return new()
+        {
+            Header = new() { ClusterId = Identity.ClusterId, MemberId = Identity.MemberId, Revision = view.Revision },
+            State = view.Standby,
+            NowUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
+            CompactedRevision = view.CompactedRevision,
+            ClusterVersion = Node.ClusterVersion,
+        };
+    }
+
     /// <summary>
     /// Transfers leadership if this member is the leader, rejects new requests, and lets those in flight finish. They need the peers, so
     /// call this before the connections close. Requests that remain after the timeout are rejected.

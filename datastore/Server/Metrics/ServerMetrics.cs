@@ -25,6 +25,7 @@ internal sealed class ServerMetrics
         AddStore();
         AddWatches();
         AddLeases();
+        AddStandby();
         AddVersions();
         HealthSuccesses = All.Counter("etcd_server_health_success", "Requests to /health that succeeded.");
         HealthFailures = All.Counter("etcd_server_health_failures", "Requests to /health that failed.");
@@ -118,6 +119,19 @@ internal sealed class ServerMetrics
         Counter(
             "etcd_debugging_server_lease_expired_total", "Leases that expired while this member was the leader.",
             static member => Counters(member).Leases.Expired);
+    }
+
+    private void AddStandby()
+    {
+        Gauge("raft_server_standby", "Whether the cluster is a standby.", static member => member.Node.Store.Standby.IsStandby ? 1 : 0);
+        Gauge(
+            "raft_server_frozen", "Whether the cluster is frozen for the promotion of its standby.",
+            static member => member.Node.Store.Standby.IsFrozen ? 1 : 0);
+        All.ObserveGauge(
+            "raft_server_standby_lag_seconds", "A standby has all writes of its source that are older than this. Absent in other clusters.",
+            () => _host.Running is { Node.Store.Standby.IsStandby: true } member
+                ? member.DescribeStandby(TimeProvider.System).LagMs / 1000.0
+                : null);
     }
 
     private void AddVersions()

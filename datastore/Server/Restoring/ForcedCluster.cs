@@ -123,7 +123,7 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, ILog
         var (_, entries) = await member.Node.ReadLogAsync(new(state.Position.LogIndex + 1), new(request.LastLogIndex), long.MaxValue)
             ?? throw BootstrapErrors.Precondition("the log was compacted during the call");
         state.Replay(entries.Select(EntryMapping.ToWire), new ReplayTarget());
-        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), request.RevisionBump);
+        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), request.RevisionBump, keepsStandby: true);
 
         // Check again, because the member may have acknowledged further entries to a leader in the meantime.
         if (!await member.Node.StopIfAsync(status => !isListening || FindProblem(status, request) is null))

@@ -94,7 +94,12 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
         string directory, MemberIdentity identity, RestoreStart start, RestoreRequests requests, CancellationToken cancellationToken)
     {
         CheckSpace(directory, start);
-        using var state = start.Format == Format.Etcd
+        if (start.Format == Format.Source)
+        {
+            StandbyImport.Check(start.Source, options);
+        }
+
+        using var state = start.Format != Format.Archive
             ? await RestoredState.FromEtcdSnapshotAsync(directory, requests, cancellationToken)
             : await RestoredState.FromArchiveAsync(directory, requests, cancellationToken);
         state.Verify(start.SnapshotHashes, cancellationToken);
@@ -104,12 +109,17 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
             state.Replay(request.Entries.Entries, target);
         }
 
+        if (start.Format == Format.Source)
+        {
+            await StandbyImport.CatchUpAsync(state, start.Source, requests, options, cancellationToken);
+        }
+
         var end = (await requests.TakeAsync(Part.End, cancellationToken)).End;
         var bump = end.RevisionBump;
         BootstrapErrors.CheckRevisionBump(bump);
         state.EnsureReached(target);
         var position = state.Position;
-        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), bump, end.RootUser);
+        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), bump, end.RootUser, end.KeepsStandby || start.Format == Format.Source);
         logger.BackupRestored(position.Revision, position.LogIndex, bump);
         return new() { Restored = position, NotedRevisions = { state.NotedRevisions.ToDictionary() } };
     }
@@ -117,7 +127,7 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
     private static void CheckSpace(string directory, RestoreStart start)
     {
         var free = new DriveInfo(directory).AvailableFreeSpace;
-        var needed = (Int128)start.SnapshotBytes * (start.Format == Format.Etcd ? 2 : 1); // an import also stores the file itself
+        var needed = (Int128)start.SnapshotBytes * (start.Format == Format.Archive ? 1 : 2); // an import also stores the file itself
         if (needed > free)
         {
             throw new SnapshotException(

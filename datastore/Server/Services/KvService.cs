@@ -5,6 +5,7 @@ using Grpc.Core;
 using Raft.KeyValue;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Requests;
+using Raft.KeyValue.Standby;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -99,6 +100,7 @@ internal sealed class KvService(
             var member = Open(context, request.Serializable);
             RpcErrors.ThrowIfError(RequestValidator.Validate(request));
             await AwaitReadBarrierAsync(member, request.Serializable, context);
+            RequireServing(member, request.Serializable);
             call.Enter(CallPhase.Reading);
             var identity = await callers.AuthenticateAsync(member, context);
             var response = (request.RangeEnd.IsEmpty ? TryReadKey(member, request, identity, context) : null) ?? await reads.RunAsync(
@@ -120,6 +122,7 @@ internal sealed class KvService(
         var member = Open(http, request.Serializable);
         RpcErrors.ThrowIfError(RequestValidator.Validate(request));
         await AwaitReadBarrierAsync(member, request.Serializable, http);
+        RequireServing(member, request.Serializable);
         var identity = await callers.AuthenticateAsync(member, http);
         var pages = new RangePages(request, PageBytes);
         while (!pages.IsComplete)
@@ -142,7 +145,9 @@ internal sealed class KvService(
             var call = CallRecord.Begin(context, request, CallPhase.Consensus);
             SessionMetadata.Check(context);
             var member = Open(context);
-            await AwaitReadBarrierAsync(member, RequestShape.IsSerializable(request), context);
+            var isSerializable = RequestShape.IsSerializable(request);
+            await AwaitReadBarrierAsync(member, isSerializable, context);
+            RequireServing(member, isSerializable);
             call.Enter(CallPhase.Reading);
             var identity = await callers.AuthenticateAsync(member, context);
             var response = await reads.RunAsync(
@@ -249,6 +254,10 @@ internal sealed class KvService(
 
     private static Task AwaitReadBarrierAsync(RunningMember member, bool isSerializable, HttpContext context) =>
         isSerializable ? Task.CompletedTask : member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+
+    /// <summary>Another cluster can have later writes than a standby or a frozen source. Call this after the read barrier.</summary>
+    private static void RequireServing(RunningMember member, bool isSerializable) =>
+        RpcErrors.ThrowIfError(isSerializable ? null : StandbyErrors.ForClients(member.Node.Store.Standby));
 
     /// <summary>Counts the operation and fills in the response header. Throws if the store returned an error.</summary>
     private static TResponse Complete<TResponse>(RunningMember member, StoreResult<TResponse> result)

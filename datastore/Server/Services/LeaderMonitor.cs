@@ -10,7 +10,7 @@ namespace Raft.Server.Services;
 
 /// <summary>
 /// Cancels a stream whose client requires a leader (see <see cref="RequestMetadata.RequiresLeader"/>) when the member has had no leader
-/// for three election timeouts, as in etcd, or has been too sick to keep up with it. The client then connects to another member.
+/// for three election timeouts, as in etcd, has been too sick to keep up with it, or is frozen. The client then connects elsewhere.
 /// </summary>
 internal sealed class LeaderMonitor : IDisposable
 {
@@ -34,7 +34,7 @@ internal sealed class LeaderMonitor : IDisposable
     public static LeaderMonitor? Start(
         RunningMember member, ServerCallContext context, ServerOptions options, CancellationTokenSource ended) =>
         context.GetHttpContext().RequiresLeader()
-            ? new(() => member.WorksWithLeader, options.ElectionTimeout, ended)
+            ? new(() => member.WorksWithLeader && !member.Node.Store.Standby.IsFrozen, options.ElectionTimeout, ended)
             : null;
 
     /// <exception cref="RpcException">The stream was canceled because the cluster has no leader.</exception>

@@ -66,7 +66,8 @@ internal sealed class MemberStatusService(MemberHost host, Readiness readiness, 
     private static bool HasChanged(WatchStatusResponse sent, WatchStatusResponse current) =>
         !sent.Identity.Equals(current.Identity) || sent.Term != current.Term || sent.Leader != current.Leader
         || sent.IsLearner != current.IsLearner || sent.ClusterVersion != current.ClusterVersion || !sent.Alarms.Equals(current.Alarms)
-        || !sent.Ailments.Equals(current.Ailments) || sent.AreVolumesFull != current.AreVolumesFull;
+        || !sent.Ailments.Equals(current.Ailments) || sent.AreVolumesFull != current.AreVolumesFull
+        || sent.Standby?.Summary != current.Standby?.Summary;
 
     /// <summary>
     /// Returns the cached status, refreshing it if it is stale. All streams share the cache, because any client can open a large number of
@@ -129,6 +130,7 @@ internal sealed class MemberStatusService(MemberHost host, Readiness readiness, 
 
         using var view = member.Node.Store.OpenView();
         response.Alarms.AddRange(view.Alarms());
+        response.Standby = member.Node.Store.Standby.CalculateSize() > 0 ? member.DescribeStandby(time) : null;
         return response;
     }
 }

@@ -141,6 +141,13 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
             deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
+    public async Task ChangeStandbyAsync(RaftCluster cluster, StandbyChange change, CancellationToken cancellationToken)
+    {
+        var (client, _) = await ConnectAsync(cluster, cancellationToken).ConfigureAwait(false);
+        await client.Standby.ChangeAsync(change, deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken)
+            .ConfigureAwait(false);
+    }
+
     /// <summary>Disarms the NOSPACE alarms of all members.</summary>
     public Task DisarmNoSpaceAlarmAsync(RaftCluster cluster, CancellationToken cancellationToken) =>
         DisarmAsync(cluster, AlarmType.Nospace, (_, _) => true, cancellationToken);

@@ -31,6 +31,7 @@ internal sealed class StepExecutor(
     MembershipExecutor membership,
     RecoveryExecutor recovery,
     UpgradeExecutor upgrades,
+    StandbyExecutor standby,
     BootstrapExecutor bootstrap) : IStepExecutor
 {
     public async Task<string?> ExecuteAsync(RaftCluster cluster, Step step, CancellationToken cancellationToken)
@@ -104,6 +105,7 @@ internal sealed class StepExecutor(
             RecoveryStep recover => recovery.ExecuteAsync(cluster, recover, cancellationToken),
             UpgradeStep upgrade => upgrades.ExecuteAsync(cluster, upgrade, cancellationToken),
             BootstrapStep load => bootstrap.ExecuteAsync(cluster, load, cancellationToken),
+            StandbyStep follow => standby.ExecuteAsync(cluster, follow, cancellationToken),
             Step.Wait or Step.Nothing => Task.CompletedTask,
             _ => throw new ArgumentException($"unknown step {step.GetType().Name}", nameof(step)),
         };

@@ -90,5 +90,5 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
     private static bool HasChanged(WatchStatusResponse previous, WatchStatusResponse current) =>
         previous.Leader != current.Leader || previous.Term != current.Term || !previous.Identity.Equals(current.Identity)
         || !previous.Alarms.Equals(current.Alarms) || !previous.Ailments.Equals(current.Ailments)
-        || previous.AreVolumesFull != current.AreVolumesFull;
+        || previous.AreVolumesFull != current.AreVolumesFull || previous.Standby?.Summary != current.Standby?.Summary;
 }

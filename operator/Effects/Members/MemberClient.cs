@@ -39,6 +39,8 @@ internal sealed class MemberClient(string host, string address, int port, TlsCre
 
     public Protocol.V1.Revisions.RevisionsClient Revisions => new(_channel);
 
+    public Protocol.V1.Standby.StandbyClient Standby => new(_channel);
+
     public Protocol.Etcd.KV.KVClient Keys => new(_channel);
 
     public Protocol.Etcd.Watch.WatchClient Watches => new(_channel);

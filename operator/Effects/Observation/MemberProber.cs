@@ -52,6 +52,7 @@ internal static class MemberProber
             IsReady = status.HasIsReady ? status.IsReady : null,
             DrainingFor = status.HasDrainingMs ? TimeSpan.FromMilliseconds(status.DrainingMs) : null,
             AreVolumesFull = status.AreVolumesFull,
+            Standby = status.Standby is { } standby ? Convert(standby) : null,
             UnsentSnapshotBytes = status.UnsentSnapshotBytes.ToImmutableDictionary(each => new MemberId(each.Key), each => each.Value),
             Ailments = status.Ailments.ToImmutableDictionary(
                 ailment => new MemberId(ailment.MemberId), ailment => new AilmentReport(ailment.Name, ailment.Description)),
@@ -64,6 +65,33 @@ internal static class MemberProber
             new ClusterId(identity.ClusterId), new MemberId(identity.MemberId), identity.Version, status),
         _ => new MemberProbe.Unreachable($"the member reports the unknown state {identity.State}"),
     };
+
+    private static StandbyView Convert(StandbyStatus standby)
+    {
+        var (state, report) = (standby.State, standby.State.Report ?? new());
+        var status = new Api.StandbyStatus
+        {
+            Phase = state.IsFrozen ? Api.StandbyPhases.Frozen
+                : state is { Stall: not null, IsPromoting: false } ? Api.StandbyPhases.Stalled
+                : state.Phase.ToString(),
+            Revision = state.Serves ? state.PromotedRevision : standby.Header.Revision,
+            SourceRevision = report.SourceRevision,
+            LagSeconds = state.IsStandby ? (long)Math.Ceiling(standby.LagMs / 1000.0) : 0,
+            SourceResponds = state.HasSourceAt(standby.NowUnixMs),
+            SourceIsEtcd = report.IsEtcd,
+            Compared = report.IsCompared,
+            OldPasswords = report.HasOldPasswords,
+            Attempt = state.Attempt,
+            AbandonedBecause = state.AbandonedBecause is [_, ..] reason ? reason : null,
+            SourceMayBeFrozen = state.MaySourceBeFrozen,
+        };
+        return new(status)
+        {
+            HasAgent = standby.HasAgent,
+            Problem = state.Stall ?? (report.Problem is [_, ..] problem ? problem : null),
+            CurrentAt = DateTimeOffset.FromUnixTimeMilliseconds(state.CurrentUnixMs),
+        };
+    }
 
     /// <summary>Formats an alarm as it appears in the errors field of etcd's status response.</summary>
     private static string Format(AlarmMember alarm) =>

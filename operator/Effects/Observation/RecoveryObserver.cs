@@ -29,6 +29,9 @@ internal sealed class RecoveryObserver(
             : RestoreSource.IsRequired(cluster) ? await ReadRestoreAsync(cluster, cancellationToken).ConfigureAwait(false)
             : await ReadMirrorAsync(cluster, cancellationToken).ConfigureAwait(false);
 
+        if (settings.Image is not null)
+            bootstrap = await AddFollowAgentAsync(cluster, bootstrap, cancellationToken).ConfigureAwait(false);
+
         // An unknown user cannot read the member list. After a restore, only a second member proves that the user has the root role.
         if (cluster.Status is { Bootstrapped: true } status
             && (observation.Members is not MemberList.Known known || (status.Bootstrap?.StartedAt is not null && known.Members.Length == 1))
@@ -64,6 +67,16 @@ internal sealed class RecoveryObserver(
             Job = job,
             Progress = await progress.ReadAsync(job?.PodIp, cancellationToken).ConfigureAwait(false),
         };
+    }
+
+    private async Task<BootstrapView> AddFollowAgentAsync(RaftCluster cluster, BootstrapView view, CancellationToken cancellationToken)
+    {
+        var name = ClusterNames.Of(cluster).FollowDeployment;
+        var mayStart = cluster.Spec.Bootstrap?.Follow is not null && cluster.Status?.Standby?.Phase != StandbyPhases.Promoted;
+        var agent = mayStart
+            ? await agents.FindDeploymentAsync(cluster, name, cancellationToken).ConfigureAwait(false)
+            : agents.ListDeployments(cluster).FirstOrDefault(deployment => deployment.Name == name);
+        return view with { Image = settings.Image, FollowAgent = agent };
     }
 
     private async Task<BootstrapView> ReadMirrorAsync(RaftCluster cluster, CancellationToken cancellationToken)

@@ -35,6 +35,7 @@ internal sealed record AccessScope(RaftCluster? Cluster, List<RaftUser> Users, L
             "users need spec.tls.enabled, because the operator authenticates with its certificate; clients without TLS can use a cluster "
             + "with spec.tls.clientMode: Plaintext",
         { Status.Mirroring: true } => "users are applied after the cutover from etcd",
+        { Status.Standby: var standby } when standby.RejectsWrites() => "users are not applied to a standby or a frozen cluster",
         { Status: { Bootstrapped: true, Leader: not null } } => null,
         _ => $"users are applied once RaftCluster {Cluster?.Name()} has a leader",
     };

@@ -23,6 +23,9 @@ internal sealed record BootstrapView
 
     public AgentDeploymentView? Mirror { get; init; }
 
+    /// <summary>The agent of a standby.</summary>
+    public AgentDeploymentView? FollowAgent { get; init; }
+
     /// <summary>The progress of the running Job or mirror, or null if the agent did not respond.</summary>
     public AgentStatus? Progress { get; init; }
 

@@ -73,6 +73,9 @@ internal sealed record MemberReport(
     /// <summary>From a leader, the bytes that remain of each snapshot transfer, by receiver.</summary>
     public ImmutableDictionary<MemberId, long> UnsentSnapshotBytes { get; init; } = ImmutableDictionary<MemberId, long>.Empty;
 
+    /// <summary>Null unless the cluster is or was a standby, or is frozen.</summary>
+    public StandbyView? Standby { get; init; }
+
     /// <summary>Whether any member has an active NOSPACE alarm. All members then reject writes that add data.</summary>
     public bool HasNoSpaceAlarm => FindAlarms("NOSPACE").Any();
 

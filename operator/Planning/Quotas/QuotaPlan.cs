@@ -33,6 +33,7 @@ internal sealed class QuotaPlan
             new(null, "Paused", "the RaftCluster is paused or being deleted"),
         _ when HibernationReport.IsParking(cluster) => HibernationReport.Suspension,
         { Status.Mirroring: true } => NotApplied("quotas are applied after the cutover from etcd"),
+        { Status.Standby: var standby } when standby.IsStandby() => NotApplied("quotas are applied after the promotion of the standby"),
         { Status: { Bootstrapped: true, Leader: not null } } => null,
         _ => NotApplied($"quotas are applied once RaftCluster {cluster.Name()} has a leader"),
     };

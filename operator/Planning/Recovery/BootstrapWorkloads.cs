@@ -8,7 +8,7 @@ using Raft.Operator.Planning.Certificates;
 
 namespace Raft.Operator.Planning.Recovery;
 
-/// <summary>Describes the restore Job and the mirror Deployment.</summary>
+/// <summary>Describes the restore Job, and the Deployments of a mirror and a standby.</summary>
 internal static class BootstrapWorkloads
 {
     public static readonly AgentProblem Disabled = new(
@@ -17,17 +17,30 @@ internal static class BootstrapWorkloads
     public static AgentWorkload Restore(ClusterView view, MemberSlot first, ClusterId clusterId, MemberId memberId)
     {
         var (cluster, names, observed) = (view.Desired.Cluster, view.Desired.Names, view.Observation.Bootstrap);
-        var source = RestoreSource.Find(cluster, observed.Backup)!;
         string[] secrets = cluster.Spec.Tls.Enabled ? [CertificateNames.Of(cluster).Peer] : [];
         // The address ties the Job to this pod, so an agent that outlives its Job does not follow the DNS name to a replacement.
         var member = new MemberAccess(
             [new AgentEndpoint(first.Name, names.PeerUrl(first.Name, cluster.Spec.Tls.Enabled), first.Pod!.Ip)],
             secrets.Select(AgentMounts.Secret).SingleOrDefault());
+        var rootUser = view.Observation.Secrets.FirstOrDefault(secret => secret.Name == CertificateNames.Of(cluster).Client)?.CommonName;
+        if (RestoreSource.IsImport(cluster))
+        {
+            var follow = Follow(cluster);
+            var import = new ImportTask((FollowTask)follow.Work, member, clusterId.Value, memberId.Value, AgentMounts.Scratch)
+            {
+                StatusUrl = AgentBuilder.StatusUrl,
+                RootUser = rootUser,
+            };
+            return follow with { Name = names.RestoreJob, Work = import, Secrets = [.. follow.Secrets.Union(secrets)] };
+        }
+
+        var source = RestoreSource.Find(cluster, observed.Backup)!;
         var task = new RestoreTask(
             AgentMounts.Store(observed.Store!), source.Origin, member, clusterId.Value, memberId.Value, source.BumpRevision)
         {
             StatusUrl = AgentBuilder.StatusUrl,
-            RootUser = view.Observation.Secrets.FirstOrDefault(secret => secret.Name == CertificateNames.Of(cluster).Client)?.CommonName,
+            RootUser = rootUser,
+            KeepsStandby = view.Bootstrapped && view.Status.Standby.RejectsWrites() ? true : null,
         };
         return new AgentWorkload(cluster, names.RestoreJob, task) { Cluster = cluster, Store = observed.Store, Secrets = secrets };
     }
@@ -35,9 +48,7 @@ internal static class BootstrapWorkloads
     public static AgentWorkload Mirror(RaftCluster cluster, EtcdBootstrapSpec etcd)
     {
         var (tls, user) = (etcd.TlsSecretRef?.Name, etcd.UserSecretRef?.Name);
-        var source = new MemberAccess(
-            [.. etcd.Endpoints.Select(url => new AgentEndpoint(url, url))], tls is null ? null : AgentMounts.Secret(tls));
-        var task = new MirrorTask(source, AgentMounts.Service(cluster))
+        var task = new MirrorTask(Source(etcd.Endpoints, tls), AgentMounts.Service(cluster))
         {
             SourceUserDirectory = user is null ? null : AgentMounts.Secret(user),
             Prefix = etcd.Prefix,
@@ -50,6 +61,24 @@ internal static class BootstrapWorkloads
         };
     }
 
+    public static AgentWorkload Follow(RaftCluster cluster)
+    {
+        var spec = cluster.Spec.Bootstrap!.Follow!;
+        var (tls, user) = (spec.TlsSecretRef?.Name, spec.UserSecretRef?.Name);
+        var task = new FollowTask(Source(spec.Endpoints, tls), AgentMounts.Service(cluster))
+        {
+            SourceUserDirectory = user is null ? null : AgentMounts.Secret(user),
+        };
+        return new AgentWorkload(cluster, ClusterNames.Of(cluster).FollowDeployment, task)
+        {
+            Cluster = cluster,
+            Secrets = [.. AgentMounts.ClientSecrets(cluster), .. new[] { tls, user }.OfType<string>()],
+        };
+    }
+
     public static bool IsCutoverRequested(RaftCluster cluster) =>
         cluster.Spec.Bootstrap?.Etcd?.Mode == EtcdBootstrapSpec.Copy || cluster.GetAnnotation(Labels.Cutover) == "true";
+
+    private static MemberAccess Source(IEnumerable<string> urls, string? tlsSecret) =>
+        new([.. urls.Select(url => new AgentEndpoint(url, url))], tlsSecret is null ? null : AgentMounts.Secret(tlsSecret));
 }

@@ -9,8 +9,9 @@ using Raft.Operator.Planning.Rules;
 namespace Raft.Operator.Planning.Recovery;
 
 /// <summary>
-/// Initializes the first member from a backup or an etcd snapshot. <see cref="BootstrapRule"/> records the IDs before the restore and marks
-/// the cluster as bootstrapped after it. All attempts use the same IDs, and the member remains uninitialized unless an attempt succeeds.
+/// Initializes the first member from a backup, an etcd snapshot or the source of a standby. <see cref="BootstrapRule"/> records the IDs
+/// before the restore and marks the cluster as bootstrapped after it. All attempts use the same IDs, and the member remains uninitialized
+/// unless an attempt succeeds.
 /// </summary>
 internal static class RestoreRule
 {
@@ -106,6 +107,8 @@ internal static class RestoreRule
             return BootstrapWorkloads.Disabled;
         if (observed.Job is { Terminating: false } job && job.OwnerUid != view.Desired.Uid)
             return new("NameConflict", $"Job {job.Name} was not created for this RaftCluster: delete it");
+        if (RestoreSource.IsImport(cluster))
+            return null;
         if (RestoreSource.Find(cluster, observed.Backup) is { } source)
             return StoreValidator.FindProblem(source.Store, observed.Store);
         if (cluster.Spec.Bootstrap?.Backup?.Name is not { } name)

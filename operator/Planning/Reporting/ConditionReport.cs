@@ -44,6 +44,7 @@ internal static class ConditionReport
             Condition(view, ConditionTypes.QuorumLost, quorumLost),
             .. Optional(ConditionTypes.RecoveryProposed, RecoveryReport.Create(view, quorumLost.Status == true)),
             .. BootstrapReport.CreateConditions(view, specProblems.Count == 0).Select(each => Condition(view, each.Type, each.Finding)),
+            .. Optional(ConditionTypes.Following, StandbyReport.CreateCondition(view)),
             Condition(view, ConditionTypes.NoSpace, NoSpace(view)),
             Condition(view, ConditionTypes.SpecValid, specProblems.Count == 0
                 ? new Finding(true, "Valid", "the spec is valid")

@@ -47,7 +47,7 @@ internal static class EventReport
             // Do not report recovery from a problem that was never reported.
             if (IsDesired(condition) && IsExpected(previous, before?.Phase))
                 continue;
-            var isWarning = !IsDesired(condition) && condition.Reason != VolumeReport.Resizing;
+            var isWarning = !IsDesired(condition) && condition.Reason is not (VolumeReport.Resizing or StandbyPhases.Promoted);
             var reason = isWarning && condition.Type == ConditionTypes.QuorumLost ? condition.Type : condition.Reason ?? condition.Type;
             yield return new ClusterEvent(isWarning, reason, $"{condition.Type} is {condition.Status}: {condition.Message}");
         }

@@ -35,8 +35,11 @@ internal static class PhaseReport
             && view.Slots.All(slot => !slot.IsVoter || slot.Healthy || slot.ReportsReady))
             return Phases.Scaling;
         var isDegraded = IsTrue(conditions, ConditionTypes.Degraded) || IsTrue(conditions, ConditionTypes.NoSpace);
-        return rule.Phase ?? (isDegraded ? Phases.Degraded : Phases.Running);
+        return rule.Phase ?? (isDegraded ? Phases.Degraded : Settled(view.StandbyStatus));
     }
+
+    private static string Settled(StandbyStatus? standby) =>
+        standby.IsPromoting() ? StandbyPhases.Following : standby.RejectsWrites() ? standby!.Phase! : Phases.Running;
 
     private static bool IsCreating(ClusterCondition condition) =>
         condition is { Type: ConditionTypes.Degraded, Reason: ConditionReport.Creating };

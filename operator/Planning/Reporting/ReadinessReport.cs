@@ -48,6 +48,10 @@ internal static class ReadinessReport
                 : ReadyState.Reconciling(new(false, "Progressing", step.Reason));
         }
 
+        // A source or an agent that restarts interrupts the standby only for a moment.
+        if (conditions.FirstOrDefault(StandbyReport.IsProblem) is { } stop
+            && (stop.Reason == StandbyPhases.Stalled || now >= stop.LastTransitionTime?.AddSeconds(60)))
+            return ReadyState.Stalled(Read(stop.Type));
         if (FindVolumeObstacle(view, conditions) is { } fixedSize)
             return ReadyState.Stalled(fixedSize);
         if (FindRejection(view) is { } rejection)
@@ -67,7 +71,7 @@ internal static class ReadinessReport
         {
             return available.Status == true && FindPendingAccess(view) is { } pending ? ReadyState.Reconciling(pending)
                 : Read(ConditionTypes.NoSpace).Status == true ? ReadyState.Reconciling(Read(ConditionTypes.NoSpace) with { Status = false })
-                : new(available.Status == true ? new(true, "Ready", "the cluster accepts writes") : available);
+                : new(available.Status == true ? new(true, "Ready", Describe(view.StandbyStatus)) : available);
         }
 
         // A leader can reject a membership change for a moment, so a rejection counts only after a while.
@@ -82,6 +86,9 @@ internal static class ReadinessReport
             ? ReadyState.Stalled(new(false, "PodTrouble", $"{failing.Name}: {failing.Trouble}"))
             : ReadyState.Reconciling(new(false, "Progressing", step.Reason));
     }
+
+    private static string Describe(StandbyStatus? standby) =>
+        standby.RejectsWrites() ? "the cluster rejects writes; see the condition Following" : "the cluster accepts writes";
 
     /// <summary>Returns when the last expansion, move or rolling update has ended, or null while one is in progress.</summary>
     private static DateTime? FindRepairEnd(ClusterView view, IReadOnlyList<ClusterCondition> conditions)
@@ -125,7 +132,7 @@ internal static class ReadinessReport
         && !previous.Any(one => one.Type is ConditionTypes.Reconciling or ConditionTypes.Stalled);
 
     private static Finding? FindPendingAccess(ClusterView view) =>
-        view.Desired.Cluster.Spec is { Auth: { Enabled: { } isEnabled } auth, Paused: false }
+        view.Desired.Cluster.Spec is { Auth: { Enabled: { } isEnabled } auth, Paused: false } && !view.StandbyStatus.RejectsWrites()
         && (isEnabled != (view.Status.Access?.AuthEnabled == true)
             || (isEnabled && auth.RootPasswordSecretRef is not null && view.Status.Access?.RootPassword != true))
             ? new(false, "AccessPending", view.Status.Access?.Problem ?? "spec.auth has not been applied yet")

@@ -32,6 +32,7 @@ internal static class StatusReport
             Recovery = view.Status.Recovery,
             FencedVolumes = view.Status.FencedVolumes,
             Bootstrap = isReadable ? BootstrapReport.CreateStatus(view) : view.Status.Bootstrap,
+            Standby = StandbyReport.CreateStatus(view),
             Leader = view.Leader?.Name,
             Members = Members(view),
             Replicas = view.Slots.Count(slot => slot.Pod is not null),

@@ -68,7 +68,7 @@ internal static class Dependencies
         // No rule depends on these steps.
         Step.RetainAuthority or Step.DeleteDisruptionBudget or Step.DisarmCorruptAlarm or Step.DisarmNoSpaceAlarm or Step.ResizeVolume
             or Step.AdoptVolumeClaim or Step.UpdateClaimMetadata or Step.RecordHistory or Step.DrainMember or Step.StartVolumeTrial
-            or Step.EndVolumeTrial or Step.ClearMoveApproval => Work.None,
+            or Step.EndVolumeTrial or Step.ClearMoveApproval or StandbyStep => Work.None,
         _ => Work.All,
     };
 }

@@ -17,7 +17,7 @@ internal sealed record ProblemSummary(string Reason, string? Message, string Rem
 internal sealed record ClusterSummary(
     string Name, string Namespace, string? Phase, string? Activity, int Tolerance, bool? AuthEnabled, DateTime? LastVerifiedBackup,
     RecoverableRangeStatus? Recoverable, List<MemberSummary> Members, List<ProblemSummary> Problems, string? Notice, bool? Stale,
-    IList<RecoverableRangeStatus>? FormerRecoverable)
+    IList<RecoverableRangeStatus>? FormerRecoverable, StandbyStatus? Standby)
 {
     public static async Task<ClusterSummary> ReadAsync(Invocation call, RaftCluster cluster)
     {
@@ -42,7 +42,7 @@ internal sealed record ClusterSummary(
             cluster.Name(), cluster.Namespace(), status.Phase,
             Invocation.Condition(cluster, ConditionTypes.Progressing) is { Status: true } step ? step.Message : null,
             survey.Tolerance, status.Access?.AuthEnabled, status.Backup?.LastVerifiedAt, status.Backup?.Recoverable, survey.Members,
-            problems, survey.Notice, staleness is null ? null : true, status.Backup?.Former);
+            problems, survey.Notice, staleness is null ? null : true, status.Backup?.Former, status.Standby);
     }
 
     /// <summary>Several conditions can have one cause. Keeps the problem whose message says the most about it.</summary>
@@ -57,7 +57,7 @@ internal sealed record ClusterSummary(
     {
         if (status.ObservedGeneration != cluster.Generation())
             yield return new("NotObserved", "the operator has not seen the latest spec", "if this persists, check that it is running");
-        if (status.Access?.Problem is { } problem)
+        if (status.Access?.Problem is { } problem && !status.Standby.RejectsWrites())
             yield return new("AccessNotApplied", problem, "remove the cause; the operator then tries again");
 
         if (RolloutReport.FindHold(cluster) is { } hold)

@@ -55,7 +55,8 @@ internal static class MemberCommands
     private static async Task WaitAsync(Invocation call, RaftCluster cluster, Func<MemberStatus, bool> isOld, string result)
     {
         await call.WaitAsync<RaftCluster>(cluster.Name(), current =>
-            current.Status is { Phase: Phases.Running, Members: { } members } && !members.Any(isOld) ? null : Invocation.Activity(current));
+            current.Status is { Phase: Phases.Running or StandbyPhases.Following or StandbyPhases.Stalled or StandbyPhases.Frozen }
+            && current.Status.Members?.Any(isOld) == false ? null : Invocation.Activity(current));
         call.Say(result);
     }
 }

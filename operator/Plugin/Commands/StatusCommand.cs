@@ -82,6 +82,9 @@ internal static class StatusCommand
             Recoverable:       {string.Join(", ", ranges.Select(TimeText.Format))}
 
             """);
+        if (summary.Standby is { } standby)
+            Console.WriteLine($"Standby:           {Terminal.Clean(PromoteCommand.Describe(standby))}");
+
         Terminal.Table(["MEMBER", "ROLE", "HEALTH", "NODE", "VERSION", "LAG", "SIZE"], summary.Members.Select(member => new object?[]
         {
             member.Name, isParked ? null : member.Role, isParked ? "Parked" : member.Ailment ?? member.Health, member.Node, member.Version,

@@ -964,7 +964,7 @@ spec:
                           default: Follow
                       required:
                         - endpoints
-                      description: Copies the data of a running etcd cluster.
+                      description: Mirrors a running etcd cluster, or one prefix of it. Unlike follow, it needs no root role, and changes the revisions.
                     etcdSnapshot:
                       type: object
                       properties:
@@ -995,7 +995,49 @@ spec:
                         - storeRef
                         - key
                       description: Restores a file from `etcdctl snapshot save`.
-                  description: Data from which a new cluster starts. If unset, it starts empty. The field is ignored once the data has been loaded.
+                    follow:
+                      type: object
+                      properties:
+                        endpoints:
+                          type: array
+                          items:
+                            type: string
+                          description: Client URLs of the source.
+                          minItems: 1
+                          maxItems: 16
+                        tlsSecretRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              description: Name of the object, which must be in the same namespace.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          required:
+                            - name
+                          description: Secret (ca.crt, and optionally tls.crt and tls.key) for connections to the source.
+                        userSecretRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              description: Name of the object, which must be in the same namespace.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          required:
+                            - name
+                          description: Secret (username, password) of a user with the root role in the source.
+                        promotionTimeoutSeconds:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 2147483647
+                          description: Longest time for which a planned promotion freezes a source that is still running, before it gives up.
+                          default: 120
+                      required:
+                        - endpoints
+                      description: Makes the cluster a standby of etcd or of another RaftCluster, until `kubectl raft promote`. Removing the field only stops the agent, and changing it never imports again.
+                  description: Data from which a new cluster starts. If unset, it starts empty. The field never loads data a second time.
                 recovery:
                   type: object
                   properties:
@@ -1108,7 +1150,7 @@ spec:
               properties:
                 phase:
                   type: string
-                  description: 'Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Degraded, QuorumLost, Hibernated, Waking, Paused, Invalid or Deleting.'
+                  description: 'Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Degraded, QuorumLost, Hibernated, Waking, Paused, Invalid or Deleting. In place of Running, a standby has Following or Stalled, and its frozen source has Frozen.'
                 observedGeneration:
                   type: integer
                   format: int64
@@ -1190,6 +1232,52 @@ spec:
                           description: Time at which the operator last updated the progress.
                       description: Progress of the migration from a running etcd cluster.
                   description: Progress and result of the restore or the migration.
+                  x-kubernetes-map-type: atomic
+                standby:
+                  type: object
+                  properties:
+                    phase:
+                      type: string
+                      description: Following or Stalled; during a promotion Requested, Freezing, Drained and Confirmed; then Promoted. Frozen in a source.
+                    revision:
+                      type: integer
+                      format: int64
+                      description: Revision of this cluster. After the promotion, the last revision that came from the source.
+                    sourceRevision:
+                      type: integer
+                      format: int64
+                      description: Latest known revision of the source.
+                    lagSeconds:
+                      type: integer
+                      format: int64
+                      description: At updatedAt, the standby had all writes of the source that were older than this many seconds.
+                    sourceResponds:
+                      type: boolean
+                      description: Whether the source responds, which rules out a forced promotion.
+                    sourceIsEtcd:
+                      type: boolean
+                      description: Whether the source is etcd, which a user must stop during a promotion.
+                    compared:
+                      type: boolean
+                      description: Whether all keys have been compared with the source. A planned promotion waits for this.
+                    oldPasswords:
+                      type: boolean
+                      description: Whether users have changed in a source that does not reveal passwords. A promotion then needs an approval.
+                    attempt:
+                      type: integer
+                      format: int64
+                      description: Number of the latest planned promotion.
+                    abandonedBecause:
+                      type: string
+                      description: Why that promotion was abandoned.
+                    sourceMayBeFrozen:
+                      type: boolean
+                      description: Whether a promotion may have frozen the source, and the agent has not released it.
+                    updatedAt:
+                      type: string
+                      format: date-time
+                      description: Time at which the operator last updated the revisions and the lag.
+                  description: State of a standby, or of a source that is frozen for the promotion of one.
                   x-kubernetes-map-type: atomic
                 recovery:
                   type: object

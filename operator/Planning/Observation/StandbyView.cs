@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Operator.Api;
+
+namespace Raft.Operator.Planning.Observation;
+
+/// <summary>The replicated state of a standby or of its frozen source. The operator never records it, so it cannot contradict it.</summary>
+internal sealed record StandbyView(StandbyStatus Status)
+{
+    /// <summary>Whether an agent has reported recently.</summary>
+    public bool HasAgent { get; init; }
+
+    /// <summary>Why the agent cannot follow, or null.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>The standby has all writes of the source up to this time.</summary>
+    public DateTimeOffset CurrentAt { get; init; }
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Agents;
+
+namespace Raft.Operator.Planning.Recovery;
+
+/// <summary>
+/// Runs the agent of a standby, and passes requests for a promotion to its members. Only they know whether the cluster is a standby, so
+/// no change of the spec can promote it, or make it one again.
+/// </summary>
+internal static class StandbyRule
+{
+    /// <summary>The agent starts during the import, so that it takes over before the source can compact.</summary>
+    public static bool NeedsAgent(ClusterView view) => view.Desired.Cluster.Spec.Bootstrap?.Follow is not null
+        && (view.StandbyStatus.IsStandby() || view is { Bootstrapped: false, ClusterId: not null }
+            || (view is { Leader: null, Status.Standby: null } && FindOwnAgent(view) is not null));
+
+    public static Step? RunAgent(ClusterView view)
+    {
+        var (cluster, observed, own) = (view.Desired.Cluster, view.Observation.Bootstrap, FindOwnAgent(view));
+        if (!NeedsAgent(view))
+        {
+            // Only the agent ends a promotion, and releases the source.
+            var isBusy = view.StandbyStatus.IsPromoting() || (view.StandbyStatus.IsStandby() && view.StandbyStatus!.SourceMayBeFrozen);
+            return own is null || isBusy ? null : new StandbyStep.DeleteFollowAgent("the cluster has no source to follow", own.Uid);
+        }
+
+        if (observed.Image is not { } image || observed.FollowAgent != own)
+            return null;
+        var desired = AgentBuilder.Deployment(BootstrapWorkloads.Follow(cluster), image);
+        return own?.Matches(desired) == true ? null : new StandbyStep.ApplyFollowAgent("running the agent for the source", desired);
+    }
+
+    public static Step? Promote(ClusterView view)
+    {
+        if (view.Desired.Cluster.GetAnnotation(Labels.Promote) is not { } text || view.Leader is null)
+            return null;
+        if (PromotionRequest.Parse(text) is not { } request || request.ClusterId != view.ClusterId)
+            return Reject("it is malformed, or names another cluster ID; use `kubectl raft promote`");
+        if (view.Standby?.Status is not { } status)
+            return request.Action == PromotionAction.Force ? Complete(request) : Reject("the cluster is not a standby");
+        if (IsDone(request, status))
+            return Complete(request);
+        if (FindObstacle(view, request, status) is { } obstacle)
+            return Reject(obstacle);
+
+        var seconds = view.Desired.Cluster.Spec.Bootstrap?.Follow?.PromotionTimeoutSeconds ?? FollowSpec.DefaultPromotionTimeoutSeconds;
+        return new StandbyStep.RequestPromotion($"passing the request {request} to the members", request, TimeSpan.FromSeconds(seconds));
+    }
+
+    /// <summary>Returns why the agent cannot run, if the operator knows it.</summary>
+    public static AgentProblem? FindAgentProblem(ClusterView view) => view.Observation.Bootstrap switch
+    {
+        _ when view.Desired.Cluster.Spec.Bootstrap?.Follow is null => new("NoSource", "spec.bootstrap.follow is not set; set it again"),
+        { Image: null } => BootstrapWorkloads.Disabled,
+        { FollowAgent: { } agent } when FindOwnAgent(view) is null =>
+            new("NameConflict", $"Deployment {agent.Name} was not created for this RaftCluster: delete it"),
+        var observed => observed.FollowAgent?.StartProblem,
+    };
+
+    public static AgentDeploymentView? FindOwnAgent(ClusterView view) =>
+        view.Observation.Bootstrap.FollowAgent is { } agent && agent.OwnerUid == view.Desired.Uid ? agent : null;
+
+    private static bool IsDone(PromotionRequest request, StandbyStatus status) => request.Action switch
+    {
+        PromotionAction.Confirm => status.Attempt == request.Number && status.Phase is StandbyPhases.Confirmed or StandbyPhases.Promoted,
+        PromotionAction.Cancel => status.Attempt > request.Number || status.Phase is StandbyPhases.Following or StandbyPhases.Stalled,
+        PromotionAction.Force => !status.RejectsWrites(),
+        _ => status.Attempt >= request.Number,
+    };
+
+    private static string? FindObstacle(ClusterView view, PromotionRequest request, StandbyStatus status) => request.Action switch
+    {
+        PromotionAction.Force when status.SourceResponds => "the source still responds; stop it, or use a planned promotion",
+        PromotionAction.Force => status.Revision == request.Number ? null : "the revision has changed since the approval",
+        _ when !status.IsStandby() => "the cluster is not a standby",
+        PromotionAction.Confirm => status.Attempt == request.Number && status.Phase == StandbyPhases.Drained
+            ? null
+            : "this promotion is not waiting for etcd to stop; if it was abandoned, start etcd again",
+        PromotionAction.Cancel => status.Attempt == request.Number ? null : "this promotion has not begun",
+        _ when status.Phase != StandbyPhases.Following || request.Number != status.Attempt + 1 =>
+            "the standby is stalled, or another promotion has begun",
+        _ => view.IsComplete && view.Standby!.HasAgent ? null : "a planned promotion needs healthy members and a running agent",
+    };
+
+    private static StandbyStep.EndPromotionRequest Complete(PromotionRequest request) =>
+        new($"the request {request} has been handled", WasRejected: false);
+
+    private static StandbyStep.EndPromotionRequest Reject(string cause) =>
+        new($"rejecting the annotation {Labels.Promote}: {cause}", WasRejected: true);
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.CommandLine;
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning;
+using Raft.Operator.Planning.Reporting;
+using Raft.Operator.Plugin.Runtime;
+
+namespace Raft.Operator.Plugin.Commands;
+
+internal static class PromoteCommand
+{
+    private static readonly Option<bool> Stopped = new("--source-stopped") { Description = "Confirm that the frozen etcd has stopped." };
+    private static readonly Option<bool> Cancel = new("--cancel") { Description = "Abandon the promotion, and release the source." };
+    private static readonly Option<bool> Force = new("--force") { Description = "Promote without the source. This can lose writes." };
+
+    private static readonly Option<bool> OldPasswords =
+        new("--accept-old-passwords") { Description = "Promote although users have changed in etcd since the import." };
+
+    public static Command Create() =>
+        new Command("promote", "Make a standby serve in place of its source.")
+        {
+            Flags.Cluster, Stopped, Cancel, Force, OldPasswords, Flags.Yes,
+        }.Changing(RunAsync);
+
+    public static string Describe(StandbyStatus status) => status.IsStandby()
+        ? $"{status.Phase} at revision {status.Revision}, at most {status.LagSeconds} s behind its source"
+            + (status.Compared ? "" : "; not all keys have been compared")
+        : $"{status.Phase} at revision {status.Revision}";
+
+    private static async Task RunAsync(Invocation call)
+    {
+        if (new[] { Stopped, Cancel, Force }.Count(call.Get) > 1)
+            throw new PluginException("--source-stopped, --cancel and --force exclude each other");
+
+        var cluster = await call.GetClusterAsync();
+        var name = cluster.Name();
+        Invocation.Activity(cluster);
+        if (cluster.Status?.Standby is not { } standby)
+            throw new PluginException($"{name} is not a standby, or its import has not finished; see `kubectl raft status {name}`");
+        if (standby.Phase == StandbyPhases.Frozen && !call.Get(Force))
+            throw new PluginException($"{name} is a frozen source; name its standby");
+        if (standby.Phase == StandbyPhases.Promoted && call.Get(Cancel))
+            throw new PluginException($"{name} has been promoted, which is final");
+
+        if (standby.Phase == StandbyPhases.Promoted)
+            call.Say($"{name} has been promoted.");
+        else if (call.Get(Force))
+            await ForceAsync(call, cluster, standby);
+        else if (call.Get(Cancel))
+            await CancelAsync(call, cluster, standby);
+        else
+            await PromoteAsync(call, cluster, standby);
+    }
+
+    private static async Task ForceAsync(Invocation call, RaftCluster cluster, StandbyStatus standby)
+    {
+        if (standby.SourceResponds)
+            throw new PluginException("the source has responded within the last 10 s; stop it and wait, or promote without --force");
+
+        call.Confirm(standby.IsPromoting() ? "The source must stay off. The revision is raised." : Explain(cluster));
+        if (await RequestAsync(call, cluster, PromotionAction.Force, standby.Revision, static current => !current.RejectsWrites()))
+            call.Say($"{cluster.Name()} accepts writes. Restart applications that hold locks or leases, and take a backup.");
+    }
+
+    private static async Task CancelAsync(Invocation call, RaftCluster cluster, StandbyStatus standby)
+    {
+        if (!await RequestAsync(call, cluster, PromotionAction.Cancel, standby.Attempt, static now => now?.Phase != StandbyPhases.Promoted))
+            return;
+
+        await call.WaitAsync<RaftCluster>(
+            cluster.Name(), static current => current.Status.Standby?.SourceMayBeFrozen == true ? "waiting to release the source" : null);
+        call.Say("The promotion has been abandoned, and the source accepts writes.");
+    }
+
+    private static async Task PromoteAsync(Invocation call, RaftCluster cluster, StandbyStatus standby)
+    {
+        var (name, attempt) = (cluster.Name(), standby.Attempt);
+        if (call.Get(Stopped))
+        {
+            if (standby.Phase is not (StandbyPhases.Drained or StandbyPhases.Confirmed))
+                throw new PluginException($"etcd is not frozen; start it, and promote from the beginning: {Explain(cluster)}");
+            if (!await RequestAsync(call, cluster, PromotionAction.Confirm, attempt, static now => now?.Phase != StandbyPhases.Drained))
+                return;
+        }
+        else if (!standby.IsPromoting())
+        {
+            if (!standby.SourceResponds)
+                throw new PluginException(Explain(cluster));
+
+            call.Confirm($"{name} is {Describe(standby)}. The source will reject all writes from now on.");
+            var action = call.Get(OldPasswords) ? PromotionAction.BeginWithOldPasswords : PromotionAction.Begin;
+            if (!await RequestAsync(call, cluster, action, ++attempt, current => current?.Attempt == attempt))
+                return;
+        }
+
+        cluster = await call.WaitAsync<RaftCluster>(name, current => current.Status.Standby switch
+        {
+            { Phase: StandbyPhases.Promoted } or { Phase: StandbyPhases.Drained, SourceIsEtcd: true } => null,
+            var status when status.IsPromoting() => Explain(current),
+            var status => throw new PluginException($"the promotion was abandoned, and the source is released: {status?.AbandonedBecause}"),
+        });
+        call.Say(cluster.Status.Standby!.Phase == StandbyPhases.Promoted
+            ? $"{name} has been promoted at revision {cluster.Status.Standby.Revision}. Its source stays frozen."
+            : $"{Explain(cluster)} {name} does not serve until you then run `kubectl raft promote {name} --source-stopped`.");
+    }
+
+    /// <returns>False if the caller does not wait.</returns>
+    private static async Task<bool> RequestAsync(
+        Invocation call, RaftCluster cluster, PromotionAction action, long number, Func<StandbyStatus?, bool> isAccepted)
+    {
+        var request = new PromotionRequest(action, ClusterId.Parse(cluster.Status.ClusterId)!.Value, number);
+        if (!await call.AnnotateAsync<RaftCluster>(cluster.Name(), Labels.Promote, request.ToString()))
+            return false;
+
+        var handled = await call.WaitAsync<RaftCluster>(
+            cluster.Name(), static current => current.GetAnnotation(Labels.Promote) is null ? null : Invocation.Activity(current),
+            afterTimeout: "so the outcome is unknown, and a frozen source must stay frozen");
+        return isAccepted(handled.Status.Standby)
+            ? true
+            : throw new PluginException(
+                "the operator has rejected the request, because the state has changed or a member is unhealthy; the events in "
+                + $"`kubectl describe raftcluster {cluster.Name()}` have the cause");
+    }
+
+    private static string Explain(RaftCluster cluster) =>
+        Invocation.Condition(cluster, ConditionTypes.Following)?.Message.Split(StandbyReport.Approval)[0] ?? "waiting for the operator";
+}
