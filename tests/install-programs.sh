@@ -14,6 +14,7 @@ packages=()
 for group in "$@"; do
   case $group in
     Agent:programs) packages+=(python3-swift) ;;
+    Agent:extras) packages+=(haproxy patroni python3-etcd postgresql) ;;
     Lab:extras) command -v google-chrome > /dev/null || packages+=(chromium fonts-dejavu-core) ;;
     Operator:programs) packages+=(jq openssl prometheus) ;;
     Robustness:programs) [ "$(id -u)" != 0 ] || packages+=(e2fsprogs iproute2 iptables gcc libc6-dev golang-go golang-etcd-server-dev) ;;
@@ -27,7 +28,7 @@ for group in "$@"; do
   case $group in
     Agent:programs) operator/deploy/etcd.sh; cache_tool minio ;;
     Differential:programs) operator/deploy/etcd.sh ;;
-    Agent:extras) tests/Shared/ObjectStores/install.sh ;;
+    Agent:extras) tests/Shared/ObjectStores/install.sh; operator/deploy/etcd.sh; cache_tool kube-apiserver ;;
     Agent:releases) tests/build-releases.sh programs ;;
     Lab:extras) datastore/Simulation/Lab/build.sh ;;
     Operator:programs)

@@ -92,10 +92,11 @@ recovery:
   # Seconds without a quorum after which the operator proposes a recovery, if too many voters are permanently lost.
   proposeAfterSeconds: 300
 
-# Data from which a new cluster starts. Set at most one of backup, etcd and etcdSnapshot, for example:
+# Data from which a new cluster starts. Set at most one of backup, etcd, etcdSnapshot and follow, for example:
 #   backup: {name: before-upgrade}, or
 #   backup: {storeRef: {name: offsite}, clusterName: sample, target: {time: "2026-12-17T01:30:00Z"}}, or
 #   etcd: {endpoints: ["https://etcd.example.com:2379"], tlsSecretRef: {name: etcd-client}}, or
+#   follow: {endpoints: ["https://etcd.example.com:2379"], tlsSecretRef: {name: etcd-client}}, or
 #   etcdSnapshot: {storeRef: {name: offsite}, key: etcd/snapshot.db}
 bootstrap: {}
 

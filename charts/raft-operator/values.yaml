@@ -22,7 +22,7 @@ watchNamespaces: []
 watchNamespace: ""
 
 backups:
-  # Whether the operator takes backups, restores them and mirrors etcd clusters. This requires permissions for Jobs and Deployments.
+  # Whether the operator takes backups, restores them, and runs standbys and mirrors. This requires permissions for Jobs and Deployments.
   enabled: true
   # Image of the pods that do this work. It uses image.pullPolicy.
   agentImage:

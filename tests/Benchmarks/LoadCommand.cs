@@ -48,7 +48,7 @@ internal sealed class LoadCommand
         var part = options.GetValue(_part) ?? Part.Workloads;
         var (plan, commit) = (CreatePlan(options), options.GetValue(_commit) ?? "unknown");
         plan.Data.Create();
-        var hasOwnLoad = part is Part.Store or Part.Growth or Part.Tenants or Part.ControlPlane or Part.Endurance or Part.Disk;
+        var hasOwnLoad = part is not (Part.Workloads or Part.Large or Part.Pause);
         var setup = await MachineDescription.DescribeAsync(plan, commit, hasOwnLoad);
         var report = await (part switch
         {
@@ -60,6 +60,7 @@ internal sealed class LoadCommand
             Part.ControlPlane => new ControlPlanePart(
                 plan, GetPath(options, _apiServer), GetPath(options, _etcdctl), options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.Endurance => new EndurancePart(plan, GetPath(options, _apiServer), GetPath(options, _agent), stop).RunAsync(),
+            Part.Migration => new MigrationPart(plan, GetPath(options, _apiServer), GetPath(options, _agent), stop).RunAsync(),
             Part.Disk => new DiskPart(plan, stop).RunAsync(),
             _ => new WorkloadsPart(plan, stop).RunAsync(),
         });
@@ -84,7 +85,7 @@ internal sealed class LoadCommand
         {
             Part.Workloads when options.GetValue(_newerEtcd) is null => [ServerKind.Raft, ServerKind.Etcd, ServerKind.Ceiling],
             Part.Workloads => [ServerKind.Raft, ServerKind.Etcd, ServerKind.NewerEtcd, ServerKind.Ceiling],
-            Part.Store or Part.Growth or Part.Tenants or Part.ControlPlane => [ServerKind.Raft, ServerKind.Etcd],
+            Part.Store or Part.Growth or Part.Tenants or Part.ControlPlane or Part.Migration => [ServerKind.Raft, ServerKind.Etcd],
             _ => [ServerKind.Raft],
         };
         if (options.GetValue(_baseline) is not null)
@@ -99,7 +100,7 @@ internal sealed class LoadCommand
                 Part.Large when !isQuick => LargePart.DefaultKeys,
                 Part.Store => StorePart.DefaultKeys,
                 Part.Growth or Part.Tenants when !isQuick => GrowthPart.DefaultKeys,
-                Part.ControlPlane => ControlPlanePart.DefaultKeys / (isQuick ? 10 : 1),
+                Part.ControlPlane or Part.Migration => ControlPlanePart.DefaultKeys / (isQuick ? 10 : 1),
                 Part.Endurance => EndurancePart.DefaultKeys / (isQuick ? 100 : 1),
                 Part.Disk => DiskPart.DefaultKeys,
                 _ => KeySpace.DefaultKeys,

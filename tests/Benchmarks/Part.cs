@@ -10,6 +10,7 @@ internal enum Part
     Tenants,
     ControlPlane,
     Endurance,
+    Migration,
     Workloads,
     Disk,
     Large,

@@ -11,6 +11,7 @@
 #   run.sh --part tenants      measures how a busy user delays a quiet one, in about 6 minutes
 #   run.sh --part control-plane  compares stores of 3 and 10 GB under 250 puts of 11 KB per second; this takes about an hour
 #   run.sh --part endurance    restarts, replaces, backs up and restores a store of 30 GB; this takes about 35 minutes, and 55 GB
+#   run.sh --part migration    moves a busy etcd with 3 GB to a standby; this takes about 15 minutes, and 30 GB
 #   run.sh --part disk         measures the disk usage during 30 minutes of a workload shaped like Kubernetes
 #   run.sh --quick             runs one short round, which takes about three minutes
 #   run.sh --baseline PATH     also runs another build of this server
@@ -82,8 +83,8 @@ options=()
 if [[ $* =~ --part[\ =]tool ]]; then set -- "${@/%tool/store}"; fi
 if [[ $* =~ ^(--part[\ =][a-z-]+)?$ ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
 if [[ $* =~ --part[\ =]store ]]; then options+=(--tool "$("$project/etcd-benchmark.sh")"); fi
-if [[ $* =~ --part[\ =](control-plane|endurance) ]]; then options+=(--api-server "$(find_api_server)"); fi
-if [[ $* =~ --part[\ =]endurance ]]; then
+if [[ $* =~ --part[\ =](control-plane|endurance|migration) ]]; then options+=(--api-server "$(find_api_server)"); fi
+if [[ $* =~ --part[\ =](endurance|migration) ]]; then
   publish_agent
   options+=(--agent "$agent")
 fi

@@ -4,6 +4,7 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Raft.Benchmarks.Servers;
 using Raft.Benchmarks.Store;
+using Raft.Processes;
 
 namespace Raft.Benchmarks.ControlPlane;
 
@@ -20,7 +21,7 @@ internal static class ApiServerRound
         using var client = new StoreClient(await cluster.GetLeaderAsync(), stop);
         await using (var load = new PodLoad(client, samples, Pods, stop))
             await load.FillAsync();
-        await using var server = new KubeApiServer(program, cluster, stop);
+        await using var server = new KubeApiServer(program, cluster.Members.Select(static member => member.ClientUrl), stop);
         await server.StartAsync();
 
         var updates = new FixedRate(UpdatesPerSecond, () => server.SendAsync(

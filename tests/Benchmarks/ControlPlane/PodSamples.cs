@@ -4,6 +4,7 @@ using System.Text;
 using Google.Protobuf;
 using Raft.Benchmarks.Servers;
 using Raft.Benchmarks.Store;
+using Raft.Processes;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Benchmarks.ControlPlane;
@@ -50,7 +51,7 @@ internal sealed class PodSamples(RangeResponse stored)
     {
         await using var cluster = new MeasuredCluster(kind, data, size: 1);
         await cluster.StartAsync();
-        await using var server = new KubeApiServer(apiServer, cluster, stop);
+        await using var server = new KubeApiServer(apiServer, cluster.Members.Select(static member => member.ClientUrl), stop);
         await server.StartAsync();
         await Parallel.ForAsync(0, Count, stop, async (number, _) =>
         {

@@ -17,6 +17,7 @@ internal static class ReportPage
         (Part.Tenants, "A busy and a quiet user"),
         (Part.ControlPlane, "A large control plane"),
         (Part.Endurance, "The life of a very large store"),
+        (Part.Migration, "Moving from etcd"),
         (Part.Disk, "Disk usage"),
         (Part.Large, "Large data set"),
         (Part.Pause, "Write pauses"),
@@ -52,7 +53,7 @@ internal static class ReportPage
             members.
 
             `make bench PART=NAME` measures one part of this page: `store`, `growth`, `tenants`, `control-plane`, `endurance`,
-            `workloads`, `disk`, `large` or `pause`.
+            `migration`, `workloads`, `disk`, `large` or `pause`.
 
             {UpdateSetup(FindSection(page, MethodTitle), JsonNamingPolicy.KebabCaseLower.ConvertName(part.ToString()), setup)}
 

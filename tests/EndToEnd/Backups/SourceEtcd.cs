@@ -45,11 +45,16 @@ internal sealed class SourceEtcd : IAsyncDisposable
         return await File.ReadAllBytesAsync(file);
     }
 
+    public Task StopAsync()
+    {
+        _process.Kill();
+        return _process.WaitForExitAsync();
+    }
+
     public async ValueTask DisposeAsync()
     {
         Connection.Dispose();
-        _process.Kill();
-        await _process.WaitForExitAsync();
+        await StopAsync();
         _process.Dispose();
         _folder.Delete(recursive: true);
     }

@@ -107,12 +107,14 @@ public sealed class ChoosingClientModes(SampleCluster shared) : RecoveryScenario
         var store = Track("store");
         var guide = new Guide(Environment, "move-from-bitnami")
         {
-            Variables = { ["SOURCE_URL"] = etcd.Url, ["SOURCE_SECRET"] = "my-etcd", ["APP_PASSWORD"] = "app-secret" },
+            Variables = { ["SOURCE_URL"] = etcd.Url, ["SOURCE_SECRET"] = "my-etcd" },
         };
         try
         {
             await Sample.KubectlAsync("create", "secret", "generic", "my-etcd", "--from-literal=etcd-root-password=root-secret");
-            await guide.RunAsync("Start the mirror", "Cut over", "Set the other passwords");
+            await guide.RunAsync("Start the standby", "Freeze the release");
+            await etcd.StopAsync();
+            await guide.RunAsync("Complete the promotion");
 
             using var member = new MemberConnection((await store.Membership.PodsAsync())[0], "store", identity: null, Kubernetes.Dialer);
             foreach (var user in new[] { "root", "app" })

@@ -88,6 +88,30 @@ public sealed class MirrorTests
     }
 
     [Fact]
+    public async Task Copies_in_one_attempt_although_the_source_changes_and_compacts_after_each_page()
+    {
+        await using var clusters = new MirroredClusters();
+        await clusters.StartAsync();
+        await clusters.FillAsync(1_000);
+        await new Lease.LeaseClient(clusters.SourceCalls).LeaseGrantAsync(new() { ID = 7, TTL = 3600 });
+        var pages = 0;
+        var source = clusters.SourceCalls.Intercept(new BeforeEachPage(async () =>
+        {
+            // One key of each kind has been copied already, and one has not.
+            var (revision, suffix) = (await clusters.PutAsync(["key/0", "key/999"], $"{pages}", lease: 7 * (pages % 2)), $"{pages++}");
+            await clusters.PutAsync([$"key/1{suffix}", $"key/9{suffix}"], lease: 7);
+            await clusters.SourceKeys.DeleteRangeAsync(new() { Key = Bytes($"key/10{suffix}") });
+            await clusters.SourceKeys.CompactAsync(new() { Revision = revision });
+        }));
+
+        await new MirrorAttempt(clusters.Cutover, new(source, Stop), new(clusters.TargetCalls, Stop), _ => { }, NullLogger.Instance)
+            .RunAsync(Stop);
+
+        Assert.InRange(pages, 5, 20);
+        await clusters.AssertEqualAsync();
+    }
+
+    [Fact]
     public async Task Splits_a_revision_that_exceeds_the_memory_bound_of_the_target()
     {
         await using var clusters = new MirroredClusters();
@@ -255,6 +279,19 @@ public sealed class MirrorTests
         }
 
         await auth.RoleGrantPermissionAsync(new() { Name = "app", Perm = new() { Key = Bytes("app/"), RangeEnd = Bytes("app0") } });
+    }
+
+    /// <summary>Runs an action before each page but the first, when the mirror's watch is running.</summary>
+    private sealed class BeforeEachPage(Func<Task> runAsync) : Interceptor
+    {
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+        {
+            if (request is RangeRequest { Limit: > 0, Key.Length: > 1 })
+                runAsync().GetAwaiter().GetResult();
+            return continuation(request, context);
+        }
     }
 
     /// <summary>Drops the response to the nth call of a method within an attempt, once for each method and each value of n.</summary>

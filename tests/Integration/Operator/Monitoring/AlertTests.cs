@@ -84,6 +84,8 @@ public sealed partial class AlertTests
             "", ("quota", "a")),
         new("RaftArchiveLagging",
             [$"raft_archive_lag_seconds{{{OfCluster}}} 600x200"], [$"raft_archive_lag_seconds{{{OfCluster}}} 10x200"], "10m 0s"),
+        new("RaftStandbyLagging",
+            [$"raft_server_standby_lag_seconds{{{OfMember}}} 61x200"], [$"raft_server_standby_lag_seconds{{{OfMember}}} 59x200"]),
         new("RaftOperatorDown",
             [$"raft_operator_leading{{{OfOperator},pod=\"a\"}} 0x200"],
             [$"raft_operator_leading{{{OfOperator},pod=\"a\"}} 0x200", $"raft_operator_leading{{{OfOperator},pod=\"b\"}} 1x200"]),

@@ -41,20 +41,21 @@ public sealed class PatroniTests
         }
 
         var folder = Directory.CreateTempSubdirectory("raft-patroni-");
-        await using var patroni = Start(folder, scheme, cluster.Members.Select(member => member.ClientPort), tls.AuthorityFile);
+        await using var patroni = Patroni.Start(
+            folder, scheme, cluster.Members.Select(member => member.ClientPort), tls.AuthorityFile);
         try
         {
-            await WaitForRenewalAsync(patroni);
+            await Patroni.WaitForRenewalAsync(patroni);
             var before = await ReadLeaderAsync();
             foreach (var member in cluster.Members)
             {
                 await member.Process!.TerminateAsync();
-                await WaitForRenewalAsync(patroni);
+                await Patroni.WaitForRenewalAsync(patroni);
                 cluster.Restart(member);
                 await cluster.WaitUntilReadyAsync();
             }
 
-            await WaitForRenewalAsync(patroni);
+            await Patroni.WaitForRenewalAsync(patroni);
             Assert.Equal(before!.ToJsonString(), (await ReadLeaderAsync())?.ToJsonString());
             Assert.DoesNotContain("demot", patroni.Output, StringComparison.OrdinalIgnoreCase);
         }
@@ -63,52 +64,5 @@ public sealed class PatroniTests
             await patroni.TerminateAsync(); // also stops PostgreSQL
             folder.Delete(recursive: true);
         }
-    }
-
-    /// <summary>Waits for two more cycles, so that one of them has started after this call.</summary>
-    private static Task WaitForRenewalAsync(ChildProcess patroni)
-    {
-        int Count() => patroni.Output.AsSpan().Count("the leader with the lock");
-        var goal = Count() + 2;
-        return Until.NoProblemAsync(
-            "Patroni renews its lock", TimeSpan.FromMinutes(2), _ => Task.FromResult(Count() >= goal ? null : patroni.RecentOutput));
-    }
-
-    private static ChildProcess Start(DirectoryInfo folder, string scheme, IEnumerable<int> ports, string authority)
-    {
-        var (api, database) = (FreePort.Take(), FreePort.Take());
-        var programs = Directory.GetDirectories("/usr/lib/postgresql").Max();
-        folder.UnixFileMode |= UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
-        File.Copy(authority, $"{folder}/ca.crt");
-        File.WriteAllText($"{folder}/patroni.yml", $$"""
-            scope: db
-            name: first
-            restapi: {listen: "127.0.0.1:{{api}}", connect_address: "127.0.0.1:{{api}}"}
-            etcd3:
-              hosts: {{string.Join(',', ports.Select(port => $"127.0.0.1:{port}"))}}
-              use_proxies: true
-              protocol: {{scheme}}
-              cacert: {{folder}}/ca.crt
-              username: patroni
-              password: secret
-            bootstrap:
-              dcs: {loop_wait: 1}
-              initdb: [no-sync]
-            postgresql:
-              listen: 127.0.0.1:{{database}}
-              connect_address: 127.0.0.1:{{database}}
-              bin_dir: {{programs}}/bin
-              data_dir: {{folder}}/data
-              pgpass: {{folder}}/pgpass
-              parameters: {unix_socket_directories: {{folder}}, fsync: "off"}
-              authentication: {superuser: {username: postgres}, replication: {username: replicator} }
-            watchdog: {mode: "off"}
-            """);
-
-        // PostgreSQL refuses to run as root.
-        foreach (var file in folder.GetFiles())
-            file.UnixFileMode |= UnixFileMode.OtherRead;
-        string[] user = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : [];
-        return ChildProcess.Start("env", [$"--chdir={folder}", .. user, "patroni", "patroni.yml"]);
     }
 }

@@ -41,15 +41,7 @@ internal sealed class EtcdInstance : IAsyncDisposable
         await _cluster.WaitUntilReadyAsync();
     }
 
-    public Task ApplyAsync(Command command) => command.OperationCase switch
-    {
-        Command.OperationOneofCase.Put => Keys.PutAsync(command.Put).ResponseAsync,
-        Command.OperationOneofCase.DeleteRange => Keys.DeleteRangeAsync(command.DeleteRange).ResponseAsync,
-        Command.OperationOneofCase.Txn => Keys.TxnAsync(command.Txn).ResponseAsync,
-        Command.OperationOneofCase.Compact => Keys.CompactAsync(command.Compact).ResponseAsync,
-        Command.OperationOneofCase.LeaseGrant => Leases.LeaseGrantAsync(command.LeaseGrant).ResponseAsync,
-        _ => Leases.LeaseRevokeAsync(command.LeaseRevoke).ResponseAsync,
-    };
+    public Task ApplyAsync(Command command) => RandomHistory.SendAsync(command, _cluster.GetChannel(Member).CreateCallInvoker());
 
     public async Task SaveAsync(string path)
     {

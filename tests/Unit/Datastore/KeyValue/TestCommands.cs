@@ -24,6 +24,7 @@ internal static class TestCommands
         CompactionRequest compact => new() { Compact = compact },
         AlarmRequest alarm => new() { Alarm = alarm },
         RaiseRevisionRequest raise => new() { RaiseRevision = raise },
+        StandbyChange change => new() { Standby = change },
         DowngradeRequest downgrade => new() { Downgrade = downgrade },
         OpenSessionRequest open => new() { OpenSession = open },
         KeepAliveSessionRequest keepAlive => new() { KeepAliveSession = keepAlive },

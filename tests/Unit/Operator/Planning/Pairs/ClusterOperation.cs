@@ -36,6 +36,26 @@ internal sealed record ClusterOperation(string Name, Func<OperatorSimulation, Ac
         Once("restart the operator", run => run.RestartOperator()),
     ];
 
+    /// <summary>What users do to a standby, in addition to everything else.</summary>
+    public static readonly IReadOnlyList<ClusterOperation> OfStandby =
+    [
+        new("promote", run =>
+        {
+            run.Standby.Request(PromotionAction.Begin);
+            return () => run.Standby.Request(PromotionAction.Cancel);
+        }),
+        Once("promote by force", run => run.Standby.Request(PromotionAction.Force)),
+        new("lose the source", run =>
+        {
+            run.Standby.IsSourceRunning = false;
+            return () => run.Standby.IsSourceRunning = true;
+        }),
+        Set("remove the source", spec => spec.Bootstrap, (spec, value) => spec.Bootstrap = value, null),
+        Set("change the source", spec => spec.Bootstrap, (spec, value) => spec.Bootstrap = value, Follow("http://other:2379")),
+    ];
+
+    public static BootstrapSpec Follow(string url) => new() { Follow = new() { Endpoints = [url] } };
+
     public static ClusterOperation Named(string name) => All.Single(operation => operation.Name == name);
 
     public static void Damage(OperatorSimulation run)

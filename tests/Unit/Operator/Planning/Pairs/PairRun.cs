@@ -32,10 +32,13 @@ internal sealed class PairRun
     /// <summary>False after a cordon, scaling, a lost volume or a recreation. Only a finished move promises the spread.</summary>
     private bool _canSpread = true;
 
-    public PairRun(NodePool pool, int seed)
+    public PairRun(NodePool pool, int seed, bool isStandby = false)
     {
         _run = new(seed, TestResources.Cluster(configure: spec =>
-            (spec.Storage.StorageClassName, spec.Placement) = ("fast", new() { RequireSpread = pool.RequireSpread })));
+        {
+            (spec.Storage.StorageClassName, spec.Placement) = ("fast", new() { RequireSpread = pool.RequireSpread });
+            spec.Bootstrap = isStandby ? ClusterOperation.Follow("http://source:2379") : null;
+        }));
         _run.Kubernetes.Scheduler.HasZonalVolumes = pool.HasZonalVolumes;
         AddNodes(pool.Nodes);
         _run.Settle();
@@ -88,6 +91,16 @@ internal sealed class PairRun
         _run.Settle();
         Assert.All(VoterPods, pod => Assert.Equal(ImageName.Of(Spec), pod.Image));
         Assert.True(!_canSpread || VoterPods.DistinctBy(pod => pod.Node!.Zone).Count() == 3, "two members have ended in one zone");
+        if (_run.Standby.View?.Status is { } standby)
+            AssertSettled(standby);
+    }
+
+    private void AssertSettled(StandbyStatus standby)
+    {
+        Assert.Equal(standby.Phase, _run.Cluster.Status.Standby?.Phase);
+        Assert.True(_run.Cluster.GetAnnotation(Labels.Promote) is null, "a request could take effect later");
+        Assert.True(standby.Phase == StandbyPhases.Promoted || !_run.Standby.IsSourceFrozen, "neither cluster accepts writes");
+        Assert.Equal(standby.IsStandby() && Spec.Bootstrap is not null, _run.Standby.Deployment is not null);
     }
 
     private Action? Start(ClusterOperation operation)
@@ -136,7 +149,9 @@ internal sealed class PairRun
     private bool TryUnblock()
     {
         _run.Log($"user: reads {_run.Plan().Step.Reason}; {Remedy}");
-        if (Spec.Hibernated == true)
+        if (_run.Standby.View?.Status is { Phase: not StandbyPhases.Promoted } standby && !standby.SourceResponds)
+            RepairStandby();
+        else if (Spec.Hibernated == true)
             _run.ChangeSpec(spec => spec.Hibernated = false);
         else if (Nodes.Exists(node => node.IsCordoned))
             Nodes.ForEach(node => node.IsCordoned = false);
@@ -145,6 +160,18 @@ internal sealed class PairRun
         else
             return AssertNothingIsBlocked() is { } remedy && Apply(remedy);
         return true;
+    }
+
+    private void RepairStandby()
+    {
+        if (_run.Random.Next(2) == 0)
+        {
+            _run.Standby.Request(PromotionAction.Force);
+            return;
+        }
+
+        _run.Standby.IsSourceRunning = true;
+        _run.ChangeSpec(spec => (spec.Bootstrap, spec.Hibernated) = (ClusterOperation.Follow("http://source:2379"), false));
     }
 
     private bool Apply(string remedy)

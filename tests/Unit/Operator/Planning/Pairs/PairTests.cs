@@ -20,19 +20,22 @@ public sealed class PairTests(ITestOutputHelper output)
             select new Case(pool, first, step, second, reverted)).Select((one, index) => one with { Seed = index }),
     ]);
 
+    private static readonly Lazy<List<Case>> OfStandby = new(() =>
+    [
+        .. (from pool in NodePool.All.Take(2)
+            let operations = ClusterOperation.All.Concat(ClusterOperation.OfStandby)
+            from first in operations
+            from step in Enumerable.Range(0, new PairRun(pool, seed: 0, isStandby: true).CountSteps(first) + 1)
+            from second in operations
+            from reverted in Enum.GetValues<Reverted>()
+            select new Case(pool, first, step, second, reverted, IsStandby: true)).Select((one, index) => one with { Seed = index }),
+    ]);
+
     [Fact]
-    public void Any_two_operations_keep_the_promises()
-    {
-        var random = new Random(Read("CASES") ?? 0);
-        var runs = Read("RAFT_PLANNING_RUNS") ?? (RandomCases.IsFullRun ? 20_000 : RandomCases.Scale(400));
+    public void Any_two_operations_keep_the_promises() => RunSample(All.Value);
 
-        // Each pair of operations has its turn before any has a second one.
-        var sample = All.Value.OrderBy(_ => random.Next()).GroupBy(one => (one.First, one.Second)).SelectMany(pair => pair.Index())
-            .OrderBy(one => one.Index).Select(one => one.Item).Take(runs);
-
-        output.WriteLine($"{runs} of {All.Value.Count} cases");
-        Run(Read("RAFT_PLANNING_SEED") is { } seed ? [All.Value[seed]] : sample);
-    }
+    [Fact]
+    public void Any_two_operations_on_a_standby_keep_the_promises() => RunSample(OfStandby.Value);
 
     /// <summary>Release 0.4.0 fails in each of these pairs.</summary>
     [Theory]
@@ -48,12 +51,25 @@ public sealed class PairTests(ITestOutputHelper output)
 
     private static int? Read(string name) => int.TryParse(Environment.GetEnvironmentVariable(name), out var value) ? value : null;
 
+    private void RunSample(List<Case> cases)
+    {
+        var random = new Random(Read("CASES") ?? 0);
+        var runs = Read("RAFT_PLANNING_RUNS") ?? (RandomCases.IsFullRun ? 20_000 : RandomCases.Scale(400));
+
+        // Each pair of operations has its turn before any has a second one.
+        var sample = cases.OrderBy(_ => random.Next()).GroupBy(one => (one.First, one.Second)).SelectMany(pair => pair.Index())
+            .OrderBy(one => one.Index).Select(one => one.Item).Take(runs);
+
+        output.WriteLine($"{runs} of {cases.Count} cases");
+        Run(Read("RAFT_PLANNING_SEED") is { } seed ? [cases[seed]] : sample);
+    }
+
     private void Run(IEnumerable<Case> cases)
     {
         var failures = new ConcurrentBag<(Case Case, string Message, IReadOnlyList<string> Timeline)>();
         Parallel.ForEach(cases, new() { MaxDegreeOfParallelism = Environment.ProcessorCount }, one =>
         {
-            var run = new PairRun(one.Pool, one.Seed);
+            var run = new PairRun(one.Pool, one.Seed, one.IsStandby);
             if (Record.Exception(() => run.Run(one.First, one.Step, one.Second, one.Reverted)) is { } error)
                 failures.Add((one, error is Xunit.Sdk.XunitException ? error.Message : $"{error}", run.Timeline));
         });
@@ -67,5 +83,6 @@ public sealed class PairTests(ITestOutputHelper output)
         Assert.True(failures.IsEmpty, $"{failures.Count} cases have failed");
     }
 
-    private sealed record Case(NodePool Pool, ClusterOperation First, int Step, ClusterOperation Second, Reverted Reverted, int Seed = 0);
+    private sealed record Case(
+        NodePool Pool, ClusterOperation First, int Step, ClusterOperation Second, Reverted Reverted, int Seed = 0, bool IsStandby = false);
 }

@@ -35,7 +35,8 @@ internal sealed class OperatorSimulation
         Raft = new RaftGroup(Random, Kubernetes, Names);
         _safety = new SafetyRules(this);
         _recovery = new RecoveryEffects(this);
-        Agent = new RestoreAgent(Kubernetes, Raft);
+        Standby = new StandbyAgent(this);
+        Agent = new RestoreAgent(Kubernetes, Raft, Standby);
         _podCache = new CacheHistory<PodView>(Random, () => [.. Kubernetes.Pods.Values.Select(Kubernetes.View)]);
         _volumeCache = new CacheHistory<VolumeView>(Random, () => [.. Kubernetes.Claims.Values.Select(Kubernetes.View)]);
     }
@@ -48,6 +49,8 @@ internal sealed class OperatorSimulation
     public RaftGroup Raft { get; }
 
     public RestoreAgent Agent { get; }
+
+    public StandbyAgent Standby { get; }
 
     public ImmutableArray<Rule> Rules { get; set; } = Planner.Rules;
     public List<string> Timeline { get; } = [];
@@ -119,7 +122,7 @@ internal sealed class OperatorSimulation
             Volumes = live ? _volumeCache.Current : _volumeCache.Read(),
             Probes = pods.ToImmutableDictionary(pod => pod.Name, Probe),
             Members = members,
-            Bootstrap = Agent.Observe(),
+            Bootstrap = Agent.Observe() with { FollowAgent = Standby.Deployment },
             Backups = new([.. Agent.Backups], []),
             Objects = [.. Kubernetes.Objects],
             Secrets = [.. Secrets],
@@ -133,7 +136,7 @@ internal sealed class OperatorSimulation
 
         MemberProbe Probe(PodView view) =>
             !IsLost() && view.Ip is not null && Kubernetes.Pods.TryGetValue(view.Ordinal, out var pod) && pod.Uid == view.Uid
-                ? Raft.Probe(pod)
+                ? Raft.Probe(pod, Standby.View)
                 : new MemberProbe.Unreachable("timeout");
 
         bool IsLost() => LostResponses > 0 && Random.Next(100) < LostResponses;
@@ -148,6 +151,7 @@ internal sealed class OperatorSimulation
         Kubernetes.Tick();
         Raft.Tick();
         Agent.Tick();
+        Standby.Tick();
         if (!HasOutdatedCaches)
             return;
         _podCache.Record();
@@ -195,6 +199,7 @@ internal sealed class OperatorSimulation
         HeldTemplate = status.HeldTemplate,
         Withdrawal = status.Withdrawal,
         Secrets = status.Secrets,
+        Standby = status.Standby,
     };
 
     private void WriteStatus(RaftClusterStatus derived)
@@ -277,6 +282,9 @@ internal sealed class OperatorSimulation
                 break;
             case RecoveryStep or BootstrapStep when _basis == PlanBasis.Of(Cluster):
                 _recovery.Execute(step, isInterrupted);
+                break;
+            case StandbyStep standby when _basis == PlanBasis.Of(Cluster):
+                Standby.Execute(standby);
                 break;
             case Step.InitializeMember initialize:
                 Initialize(initialize);

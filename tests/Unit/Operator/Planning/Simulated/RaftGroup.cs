@@ -122,7 +122,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
             [names.PeerUrl(names.Pod(member.Ordinal), tls: false)], member.IsLearner))])
         : new MemberList.Unknown("no leader");
 
-    public MemberProbe Probe(Pod pod)
+    public MemberProbe Probe(Pod pod, StandbyView? standby = null)
     {
         if (!pod.Running)
             return new MemberProbe.Unreachable("connection refused");
@@ -142,6 +142,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
             {
                 ClusterVersion = Math.Min(ClusterVersion, pod.MaxClusterVersion),
                 IsReady = leader is not null,
+                Standby = standby,
                 DrainingFor = DrainingFor(pod),
                 MaxClusterVersion = pod.MaxClusterVersion,
             });

@@ -10,7 +10,7 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning.Tests.Simulated;
 
 /// <summary>Simulates a backup store, and a restore Job that sends one message per second to the first member.</summary>
-internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft)
+internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, StandbyAgent standby)
 {
     public const int Messages = 5;
 
@@ -21,6 +21,7 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft)
     };
 
     private int _sent;
+    private bool _isImport;
 
     public List<RaftBackup> Backups { get; } = [];
 
@@ -62,8 +63,9 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft)
         if (Job is not null)
             return;
         Job = AgentJobView.From(job, pod: null, isNodeLost: false, kubernetes.Now) with { Uid = kubernetes.NextUid() };
-        Attempts.Add((RestoreTask)AgentProtocol.DecodeTask(job.Spec.Template.Spec.Containers[0].Env[0].Value));
-        _sent = 0;
+        var task = AgentProtocol.DecodeTask(job.Spec.Template.Spec.Containers[0].Env[0].Value);
+        Attempts.Add(task is ImportTask import ? new(null!, null!, import.Member, import.ClusterId, import.MemberId) : (RestoreTask)task);
+        (_sent, _isImport) = (0, task is ImportTask);
     }
 
     public void Delete(string uid) => Job = Job?.Uid == uid ? null : Job;
@@ -89,6 +91,13 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft)
         else if (pod.Claim.Disk.Cluster is not null)
             Fail(AgentFailureReason.MemberRejected);
         else if (++_sent == Messages)
-            raft.Form(pod, new ClusterId(task.ClusterId), new MemberId(task.MemberId), Stored);
+            Complete(pod, task);
+    }
+
+    private void Complete(Pod pod, RestoreTask task)
+    {
+        raft.Form(pod, new ClusterId(task.ClusterId), new MemberId(task.MemberId), Stored);
+        if (_isImport)
+            standby.Import();
     }
 }

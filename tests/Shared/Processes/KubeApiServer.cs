@@ -2,13 +2,11 @@
 
 using System.Security.Cryptography;
 using System.Text;
-using Raft.Benchmarks.Servers;
-using Raft.Processes;
 
-namespace Raft.Benchmarks.ControlPlane;
+namespace Raft.Processes;
 
 /// <summary>A real kube-apiserver on a cluster under test, without controllers and nodes.</summary>
-internal sealed class KubeApiServer : IAsyncDisposable
+public sealed class KubeApiServer : IAsyncDisposable
 {
     private readonly string _program;
     private readonly string[] _arguments;
@@ -17,7 +15,7 @@ internal sealed class KubeApiServer : IAsyncDisposable
     private readonly CancellationToken _stop;
     private ChildProcess? _process;
 
-    public KubeApiServer(string program, MeasuredCluster store, CancellationToken stop)
+    public KubeApiServer(string program, IEnumerable<string> storeUrls, CancellationToken stop)
     {
         var (port, token, folder) = (FreePort.Take(), RandomNumberGenerator.GetHexString(32), _folder.FullName);
         using (var key = RSA.Create(2048))
@@ -26,7 +24,7 @@ internal sealed class KubeApiServer : IAsyncDisposable
         (_program, _stop) = (program, stop);
         _arguments =
         [
-            $"--etcd-servers={string.Join(',', store.Members.Select(static member => member.ClientUrl))}", $"--secure-port={port}",
+            $"--etcd-servers={string.Join(',', storeUrls)}", $"--secure-port={port}",
             "--bind-address=127.0.0.1", $"--cert-dir={folder}", "--service-cluster-ip-range=10.0.0.0/16",
             $"--token-auth-file={folder}/tokens.csv", "--service-account-issuer=https://kubernetes.default.svc",
             $"--service-account-key-file={folder}/accounts.key", $"--service-account-signing-key-file={folder}/accounts.key",
@@ -41,6 +39,11 @@ internal sealed class KubeApiServer : IAsyncDisposable
         _http = new(handler) { BaseAddress = new($"https://127.0.0.1:{port}") };
         _http.DefaultRequestHeaders.Authorization = new("Bearer", token);
     }
+
+    /// <summary>A client with all permissions.</summary>
+    public HttpClient Http => _http;
+
+    public bool IsRunning => _process is { HasExited: false };
 
     /// <summary>Starts or restarts the server, and waits until it is ready and has cached all pods.</summary>
     public async Task StartAsync()

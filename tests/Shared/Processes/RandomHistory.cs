@@ -1,19 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
+using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
-namespace Raft.Server.Tests.Snapshots;
+namespace Raft.Processes;
 
 /// <summary>Generates valid commands whose results fill inline buckets, branch pages and overflow pages.</summary>
-internal sealed class RandomHistory(int seed)
+public sealed class RandomHistory(int seed)
 {
     private readonly Random _random = new(seed);
     private readonly List<long> _leases = [];
     private int _keys;
 
     public int Length => seed % 10 == 0 ? seed / 10 : 20 + (seed * 37 % 120);
+
+    /// <summary>Sends one of the commands as a client's request.</summary>
+    public static Task SendAsync(Command command, CallInvoker member) => command.OperationCase switch
+    {
+        Command.OperationOneofCase.Put => new KV.KVClient(member).PutAsync(command.Put).ResponseAsync,
+        Command.OperationOneofCase.DeleteRange => new KV.KVClient(member).DeleteRangeAsync(command.DeleteRange).ResponseAsync,
+        Command.OperationOneofCase.Txn => new KV.KVClient(member).TxnAsync(command.Txn).ResponseAsync,
+        Command.OperationOneofCase.Compact => new KV.KVClient(member).CompactAsync(command.Compact).ResponseAsync,
+        Command.OperationOneofCase.LeaseGrant => new Lease.LeaseClient(member).LeaseGrantAsync(command.LeaseGrant).ResponseAsync,
+        _ => new Lease.LeaseClient(member).LeaseRevokeAsync(command.LeaseRevoke).ResponseAsync,
+    };
 
     public Command Next(long revision, long compacted) => _random.Next(100) switch
     {
@@ -66,4 +78,5 @@ internal sealed class RandomHistory(int seed)
         var lease = _leases.Count > 0 && _random.Next(4) == 0 ? _leases[_random.Next(_leases.Count)] : 0;
         return new() { Key = key, Value = ByteString.CopyFrom(value), Lease = lease };
     }
+
 }
