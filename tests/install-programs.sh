@@ -28,7 +28,7 @@ for group in "$@"; do
   case $group in
     Agent:programs) operator/deploy/etcd.sh; cache_tool minio ;;
     Differential:programs) operator/deploy/etcd.sh ;;
-    Agent:extras) tests/Shared/ObjectStores/install.sh; operator/deploy/etcd.sh; cache_tool kube-apiserver ;;
+    Agent:extras) tests/Shared/ObjectStores/install.sh; operator/deploy/etcd.sh; operator/deploy/cluster/plain/install-kubernetes.sh --binaries ;;
     Agent:releases) tests/build-releases.sh programs ;;
     Lab:extras) datastore/Simulation/Lab/build.sh ;;
     Operator:programs)

@@ -43,6 +43,8 @@ internal static class FollowCommand
         var standby = call.Connection with { User = call.Connection.User ?? source.User };
         var task = new FollowTask(CommandContext.ToAccess(source), CommandContext.ToAccess(standby));
         var join = new MemberJoin(peers.HasEndpoints ? CommandContext.ToAccess(peers) : new([]), task.Standby, call.Output);
+        if (!peers.HasEndpoints)
+            call.Output.Say("Without --peer-urls, nothing is imported, so the members must already be a standby.");
         await using var importer = peers.HasEndpoints && await join.AreAllEmptyAsync(call.Stop)
             ? await ImportAsync(call, task, peers, standby)
             : null;

@@ -39,6 +39,8 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
     /// <summary>How long the standby or its agent may be silent, for example during a restart.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
+    private bool _mayBeFrozen = call.Get(Stopped) || call.Get(Cancel);
+
     public static Command Create() => new("promote", "Make a standby serve in place of its source. 'raft-agent follow' must be running.")
     {
         StopCommand, Stopped, Cancel, Force, OldPasswords, Timeout, DryRun, Yes,
@@ -64,11 +66,17 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
             throw new FormatException("--stop-command, --source-stopped, --cancel and --force exclude each other");
 
         using var standby = new StandbyCluster(call.Members.OpenAll());
+        var command = new PromoteCommand(call, standby);
         try
         {
-            return await new PromoteCommand(call, standby).RunAsync(timeout);
+            return await command.RunAsync(timeout);
         }
-        catch (RpcException error) when (error.IsTemporary() && !call.Get(DryRun))
+        catch (Exception) when (call.Stop.IsCancellationRequested && command._mayBeFrozen)
+        {
+            call.Output.Say("The source may still be frozen. Repeat the command to continue, or add --cancel to release the source.");
+            throw;
+        }
+        catch (RpcException error) when (error.IsTemporary() && command._mayBeFrozen)
         {
             call.Output.Say(
                 "The outcome is unknown, so leave a frozen source frozen, and repeat the command once the standby has a quorum. If it is "
@@ -104,6 +112,7 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
     private async Task<int> RunAsync(TimeSpan timeout)
     {
         var status = await standby.ReadAsync(call.Stop);
+        _mayBeFrozen = !call.Get(DryRun) && (status.State.IsPromoting || status.State.MaySourceBeFrozen);
         var result = status.State switch
         {
             _ when call.Get(DryRun) => status,
@@ -113,7 +122,7 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
             _ when call.Get(Cancel) => await GiveUpAsync(status, "a user has canceled it"),
             { Phase: < Phase.Drained } when call.Get(Stopped) => throw Failure(
                 $"The source is not frozen{(status.State.AbandonedBecause is [_, ..] why ? $"; the promotion was abandoned: {why}" : "")}. "
-                + "Start etcd again, and repeat the promotion from its beginning."),
+                + "If you have stopped etcd, start it again. Then promote without --source-stopped."),
             _ => await PromoteAsync(status, timeout),
         };
         if (result is null)
@@ -122,7 +131,7 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
             return AgentCommand.Declined;
         }
 
-        call.Print(ToJson(result), Describe(result));
+        call.Print(ToJson(result), status.State.IsFrozen && !result.State.IsFrozen ? "The source has been released." : Describe(result));
         return 0;
     }
 
@@ -140,7 +149,8 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
         var loss = status.State.IsFrozen
             ? "This releases a frozen source. If its standby has been promoted, that cluster's writes are lost, and it must stay off."
             : $"The standby has revision {status.Header.Revision}; the source was last seen at {status.State.Report.SourceRevision}. "
-                + $"Its writes since {TimeArguments.Format(status.State.CurrentUnixMs)} may be lost. The source must stay off for good.";
+                + $"Its writes since {TimeArguments.Format(status.State.CurrentUnixMs)} may be lost. The source must stay off for good."
+                + (status.HasAgent ? "" : " 'raft-agent follow' is not running, so nothing has checked that it is off.");
         return await ConfirmAsync($"{loss} The revision is raised, so that clients reload. Restart those that hold locks.", "Continue?")
             ? await standby.ChangeAsync(status, new() { ForceAtRevision = status.Header.Revision }, call.Stop)
             : null;
@@ -164,6 +174,7 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
                 TimeoutMs = (long)timeout.TotalMilliseconds,
                 AcceptsOldPasswords = call.Get(OldPasswords),
             };
+            _mayBeFrozen = true;
             status = await standby.ChangeAsync(status, new() { Phase = request }, call.Stop);
         }
 

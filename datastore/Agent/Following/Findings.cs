@@ -58,6 +58,7 @@ internal sealed class Findings(AgentReport earlier, ILogger logger)
         var isStall = error is StallException || (error is RpcException { StatusCode: not StatusCode.FailedPrecondition }
             && error.ToFailure().Reason == AgentFailureReason.MemberRejected);
         var text = error is StallException ? error.Message : $"cannot {activity}: {error.ToFailure().Message.TrimEnd('.')}";
+        text += isStall && error is RpcException ? "; the agent needs a user with the root role in both clusters" : "";
         lock (_lock)
         {
             if (_problems.GetValueOrDefault(activity).Text != text)
@@ -65,6 +66,15 @@ internal sealed class Findings(AgentReport earlier, ILogger logger)
             _problems[activity] = (text, isStall);
             if (error is StallException { IsDivergence: true })
                 _next.Divergence = text;
+        }
+    }
+
+    public void ThrowIfStalled(string except)
+    {
+        lock (_lock)
+        {
+            if (_problems.FirstOrDefault(problem => problem.Key != except && problem.Value.IsStall).Value.Text is { } text)
+                throw new StallException(text);
         }
     }
 

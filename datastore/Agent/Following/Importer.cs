@@ -126,7 +126,7 @@ internal sealed class Importer(ImportTask task, Action<AgentStatus> report, ILog
         {
             var failure = error.ToFailure();
             var remedy = failure.Reason == AgentFailureReason.MemberRejected
-                ? "The snapshot needs a user with the root role; without one, use the mirror"
+                ? "Check the source's user and password. It needs the root role; without that, use the mirror"
                 : "Check the source's endpoints and certificates";
             throw new AgentException(
                 AgentFailureReason.SourceUnusable, $"Cannot read the source. {failure.Message.TrimEnd('.')}. {remedy}.");

@@ -106,6 +106,7 @@ internal sealed class PromotionSteps(
         if (findings.Report.HasOldPasswords && !status.State.AcceptsOldPasswords)
             return OldPasswords;
 
+        await source.LearnMembersAsync(stop);
         await comparison.CompareCountsAsync(status, stop);
         await leases.RunAsync(status, checksTtls: false, stop);
         await standby.EnterAsync(status, Phase.Freezing, stop);
@@ -139,6 +140,7 @@ internal sealed class PromotionSteps(
     {
         if (await CheckFreezeAsync(status, status.State.Report, status.Header.Revision, stop) is { } failure)
             return failure;
+        await source.LearnMembersAsync(stop);
         if (status.State.Report.IsEtcd)
             return isOverdue ? "the timeout has passed, and etcd is still running" : null;
 

@@ -6,7 +6,7 @@ using Raft.Protocol.V1;
 namespace Raft.Agent.Following;
 
 /// <summary>Applies the source's revisions to the standby, whose own revision is the position.</summary>
-internal sealed class RevisionCopy(SourceCluster source, StandbyCluster standby, LeaseSync leases, Findings findings)
+internal sealed class RevisionCopy(SourceCluster source, StandbyCluster standby, LeaseSync leases, UserSync users, Findings findings)
 {
     public const string Activity = "copy the revisions";
 
@@ -23,6 +23,7 @@ internal sealed class RevisionCopy(SourceCluster source, StandbyCluster standby,
 
         var (state, position, queue) = (await source.ReadAsync(status, stop), status.Header.Revision, new RevisionQueue(QueueBytes));
 
+        await users.RequireProtectionAsync(state, stop);
         // Start with the last applied revision, to compare it. Also, older versions of etcd omit the deletions in a watch's first revision
         // if they have compacted exactly that one.
         await using var watch = new SourceWatch(source.Members.CurrentMember, state, position, queue);
@@ -38,6 +39,8 @@ internal sealed class RevisionCopy(SourceCluster source, StandbyCluster standby,
                     await VerifyAsync(applied, stop);
                 if (changes.Revisions[^1].Revision == position)
                     continue;
+                // etcd keeps a watch open even if it no longer admits the agent.
+                findings.ThrowIfStalled(except: Activity);
 
                 await leases.SendAsync(changes, async next => status = await standby.ApplyAsync(status, next, stop), stop);
                 if (status.Header.Revision > position)

@@ -29,6 +29,8 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
     /// <summary>The ID of the cluster that has turned out to be etcd.</summary>
     private ulong _etcdId;
 
+    private volatile List<MemberChannel> _advertised = [];
+
     public ClusterClient Members => members;
 
     public static CallOptions Options(CancellationToken stop) => new(deadline: DateTime.UtcNow + CallTimeout, cancellationToken: stop);
@@ -107,10 +109,23 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
         }
     }
 
+    /// <summary>Remembers the URLs that the members advertise, because the given endpoints may omit members.</summary>
+    public async Task LearnMembersAsync(CancellationToken stop)
+    {
+        var listed = await members.CallAsync(member => new Cluster.ClusterClient(member).MemberListAsync(new(), Options(stop)));
+        var given = members.CurrentMember;
+        _advertised =
+        [
+            .. from url in listed.Members.SelectMany(static member => member.ClientURLs).Select(MemberChannel.ParseUrl)
+               where url is not null && (given.Url.IsLoopback || !(url.IsLoopback || url.Host is "0.0.0.0" or "[::]"))
+               select given with { Url = url, Address = null },
+        ];
+    }
+
     /// <summary>Returns the URL of a member of the source that still responds, or null. That none does proves nothing.</summary>
     public async Task<Uri?> FindRunningMemberAsync(ulong clusterId, CancellationToken stop)
     {
-        var found = await Task.WhenAll(members.Members.Select(async member =>
+        var found = await Task.WhenAll(members.Members.Concat(_advertised).DistinctBy(static one => one.Url).Select(async member =>
         {
             using var channel = (member with { Login = null }).Open();
             try

@@ -82,7 +82,7 @@ internal sealed class SourceFollower(SourceCluster source, StandbyCluster standb
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         using var users = new UserSync(source, standby, findings, logger);
         var (leases, comparison) = (new LeaseSync(source, standby), new BackgroundComparison(source, standby, findings, logger));
-        var copy = new RevisionCopy(source, standby, leases, findings);
+        var copy = new RevisionCopy(source, standby, leases, users, findings);
         var token = ended.Token;
         Task[] activities =
         [

@@ -29,6 +29,16 @@ internal sealed class UserSync(SourceCluster source, StandbyCluster standby, Fin
         }
     }
 
+    /// <summary>Keeps protected keys out of an open standby. Only a user knows the passwords that it needs.</summary>
+    public async Task RequireProtectionAsync(SourceState state, CancellationToken stop)
+    {
+        if (state.Own is not null || (await source.ReadUsersVersionAsync(stop) & 1) == 0)
+            return;
+        var to = new MirrorConnection(standby.Members, stop);
+        if (!(await to.Auth.AuthStatusAsync(new(), to.Options)).Enabled)
+            throw new StallException("the source has enabled authentication; in the standby, set the password of root, and enable it too");
+    }
+
     public void Dispose() => _turn.Dispose();
 
     private async Task CopyAsync(StandbyStatus status, SourceState state, ulong version, CancellationToken stop)
@@ -50,6 +60,7 @@ internal sealed class UserSync(SourceCluster source, StandbyCluster standby, Fin
                 await SetAuthenticationAsync(isEnabled, status.State.RootUser, to);
         }
 
+        await RequireProtectionAsync(state, stop);
         findings.Change(report => (report.UsersVersion, report.HasOldPasswords) = (version, report.HasOldPasswords && state.Own is null));
     }
 

@@ -71,6 +71,7 @@ internal static class StandbyReport
         var loss = string.Create(
             CultureInfo.InvariantCulture,
             $"A forced promotion at revision {standby.Status.Revision} may lose the source's writes since {standby.CurrentAt:u}.");
+        loss += standby.HasAgent ? "" : " Without an agent, nothing has checked that the source is off.";
         return new(
             false, reason,
             $"The standby keeps its data, but does not follow: {cause}. {loss} It raises the revision, and the source must stay off."

@@ -56,7 +56,7 @@ public sealed class RunningStandbys(SampleCluster shared) : RecoveryScenario(sha
     {
         var standby = Track("standby");
         await StandbyGuide.RunAsync("Start the standby");
-        await Sample.PluginAsync("put", "last", "write");
+        await Sample.PluginAsync("put", "load/last", "write");
         var revision = await GetRevisionAsync(Sample);
         await Resource(standby).WaitAsync("the last write", status => (long?)status["standby"]?["revision"] == revision);
         var refusal = await Assert.ThrowsAsync<CommandFailedException>(() => standby.PluginAsync("promote", "--force", "--yes"));
@@ -70,7 +70,7 @@ public sealed class RunningStandbys(SampleCluster shared) : RecoveryScenario(sha
         await StandbyGuide.RunAsync("Promote it by force");
 
         Assert.True(await GetRevisionAsync(standby) > 1_000_000_000);
-        await AssertContainsAsync("guide: promote by force", standby, 3, new Dictionary<string, string> { ["last"] = "write" });
+        await AssertContainsAsync("guide: promote by force", standby, 3, new Dictionary<string, string> { ["load/last"] = "write" });
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Agent.Mirroring;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.Agent.Tests.Following.StandbyPair;
@@ -131,5 +132,50 @@ public sealed class PromotionTests
         Assert.Matches("must be upgraded to cluster version 8", (await pair.PromoteAsync(expected: 75)).Error);
         await PutAsync(pair.SourceCalls, "key");
         await pair.AssertCaughtUpAsync();
+    }
+
+    [Fact]
+    public async Task A_running_member_of_etcd_prevents_the_promotion_even_if_the_endpoints_omit_it()
+    {
+        await using var pair = new StandbyPair(isEtcd: true, sourceSize: 2);
+        await pair.StartSourceAsync();
+        await pair.StartAgentAsync(pair.Source.Members[0].ClientUrl);
+        await pair.WaitAsync("the comparison", static status => status.State.Report.IsCompared);
+
+        await pair.PromoteAsync("--timeout=10s");
+        await pair.Source.Members[0].Process!.KillAsync();
+
+        var refusal = await pair.PromoteAsync(expected: 75, "--source-stopped");
+        Assert.Contains($"still responds at {pair.Source.Members[1].ClientUrl}", refusal.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_open_standby_receives_no_keys_once_etcd_has_enabled_authentication(bool restartsAgent)
+    {
+        await using var pair = new StandbyPair(isEtcd: true);
+        await pair.StartSourceAsync();
+        await pair.FollowAsync();
+        await pair.EnableAuthenticationAsync();
+        await pair.WaitAsync("a stall", static status => status.State.Stall is not null);
+        await PutAsync(pair.SourceCalls, "protected");
+        if (restartsAgent)
+            await pair.StartAgentAsync();
+
+        var remedy = restartsAgent ? "enable it too" : "needs a user with the root role";
+        var since = (await pair.ReadAsync()).NowUnixMs;
+        await pair.WaitAsync(remedy, status => status.State.ReportUnixMs > since + 2000 && $"{status.State.Stall}".Contains(remedy));
+        Assert.Empty((await ListAsync(pair.StandbyCalls)).Kvs);
+        if (!restartsAgent)
+            return;
+
+        var auth = new Auth.AuthClient(pair.StandbyCalls);
+        await AuthCopy.IgnoreExistingAsync(auth.UserAddAsync(new() { Name = "root", Password = "secret" }));
+        await auth.UserChangePasswordAsync(new() { Name = "root", Password = "secret" });
+        await auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
+        await auth.AuthEnableAsync(new());
+        await Until.TrueAsync("the key has arrived", async () =>
+            (await ListAsync(pair.Connect(pair.Standby.Cluster))).Count == 1);
     }
 }

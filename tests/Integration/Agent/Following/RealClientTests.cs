@@ -11,7 +11,7 @@ namespace Raft.Agent.Tests.Following;
 /// <summary>Moves programs from etcd to a standby behind HAProxy, with the configuration in the guide.</summary>
 [SupportedOSPlatform("linux")]
 [Trait("Needs", "extras")]
-public sealed class RealClientTests
+public sealed class RealClientTests(ITestOutputHelper output)
 {
     private const string Maps = "/api/v1/namespaces/default/configmaps";
 
@@ -30,10 +30,9 @@ public sealed class RealClientTests
         try
         {
             using var ended = new CancellationTokenSource();
-            await using var api = new KubeApiServer(
-                ToolCache.GetPath("conda-forge/kube-apiserver/kube-apiserver", "tests/install-programs.sh"), [address], ended.Token);
-            await api.StartAsync();
             await Patroni.WaitForRenewalAsync(patroni);
+            await using var api = new KubeApiServer(await FindApiServerAsync(), [address], ended.Token);
+            await api.StartAsync();
             var primary = await RunAsync(address, "get", "/service/db/leader", "-w", "fields");
 
             var since = (await ListAsync(pair.SourceCalls)).Header.Revision;
@@ -75,6 +74,12 @@ public sealed class RealClientTests
                 .Where(static line => line.StartsWith("/registry/", StringComparison.Ordinal)).Select(static line => line.Split('/')[^1])];
             static string Pair(string fields) => fields[fields.IndexOf("\"Key\"", StringComparison.Ordinal)..];
         }
+        catch (Exception error)
+        {
+            // Patroni cannot stop without its store, and that failure would hide this one.
+            output.WriteLine($"{error}\n{patroni.RecentOutput}\n{proxy.RecentOutput}");
+            throw;
+        }
         finally
         {
             await patroni.TerminateAsync();
@@ -82,6 +87,14 @@ public sealed class RealClientTests
         }
 
         await AssertWayBackAsync(pair);
+    }
+
+    private static async Task<string> FindApiServerAsync()
+    {
+        var settings = Repository.Find("operator/deploy/cluster/plain/settings.sh");
+        await using var shell = ChildProcess.Start("bash", ["-c", """source "$0" && echo "$binaries/kube-apiserver" """, settings]);
+        Assert.Equal(0, await shell.WaitForExitAsync());
+        return shell.Output.Trim();
     }
 
     private static ChildProcess Etcdctl(string address, params string[] arguments) =>

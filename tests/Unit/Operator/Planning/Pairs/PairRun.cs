@@ -130,7 +130,7 @@ internal sealed class PairRun
                 continue;
             }
 
-            if (++waits > 2 && step is Step.Nothing)
+            if (++waits > 2 && step is Step.Nothing && !_run.Standby.IsBusy)
                 break;
             if (waits > 20)
             {
@@ -149,7 +149,7 @@ internal sealed class PairRun
     private bool TryUnblock()
     {
         _run.Log($"user: reads {_run.Plan().Step.Reason}; {Remedy}");
-        if (_run.Standby.View?.Status is { Phase: not StandbyPhases.Promoted } standby && !standby.SourceResponds)
+        if (_run.Cluster.Status.Bootstrapped == true && _run.Standby.IsInterrupted)
             RepairStandby();
         else if (Spec.Hibernated == true)
             _run.ChangeSpec(spec => spec.Hibernated = false);
@@ -184,6 +184,8 @@ internal sealed class PairRun
             _run.ChangeSpec(spec => spec.Version = version.Groups[1].Value);
         else if (remedy.Contains("correct spec.version", StringComparison.Ordinal))
             _run.ChangeSpec(spec => spec.Version = "1");
+        else if (remedy.Contains("To keep its data, remove spec.bootstrap", StringComparison.Ordinal))
+            _run.ChangeSpec(spec => spec.Bootstrap = null);
         else if (remedy.Contains("check the storage class", StringComparison.Ordinal))
             _run.ChangeSpec(spec => spec.Storage.StorageClassName = "fast");
         else if (_run.Random.Next(2) == 0 && TryApprove())

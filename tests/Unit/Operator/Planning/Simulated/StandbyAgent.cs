@@ -21,6 +21,11 @@ internal sealed class StandbyAgent(OperatorSimulation run)
 
     public bool IsSourceFrozen { get; private set; }
 
+    public bool IsInterrupted => View?.Status is { Phase: not Promoted, SourceResponds: false };
+
+    /// <summary>Whether the next second changes the phase or releases the source.</summary>
+    public bool IsBusy => View?.Status is { SourceResponds: true } status && (status.IsPromoting() || IsSourceFrozen);
+
     public StandbyView? View => _phase is null ? null : new(new()
     {
         Phase = _phase,
