@@ -26,7 +26,7 @@ namespace Raft.KeyValue;
 /// The caller can store its own values in the same transaction. A member stores the applied index this way, so that the index always
 /// matches the data.
 /// </remarks>
-public sealed partial class StoreTransaction
+public sealed class StoreTransaction
 {
     private readonly Overlay _overlay;
     private readonly ByteArena _arena = new();
@@ -54,6 +54,8 @@ public sealed partial class StoreTransaction
         _times = new TimeRecorder(_overlay, latest);
         _standby = new StandbyTable(_overlay, standby);
     }
+
+    internal StandbyState Standby => _standby.State;
 
     /// <summary>Whether the following commands record the times of their revisions. This depends on the cluster version.</summary>
     public bool RecordsTimes { get; set; }
@@ -160,6 +162,9 @@ public sealed partial class StoreTransaction
         return _state.HasCompactionWork;
     }
 
+    /// <summary>Makes the imported snapshot of a source the data of its standby.</summary>
+    public void BeginFollowing(StandbyState state) => _standby.Set(state);
+
     /// <summary>Switches to the latest format that all members of a cluster version can read. No response depends on the format.</summary>
     public void UpgradeFormat(uint clusterVersion)
     {
@@ -193,7 +198,7 @@ public sealed partial class StoreTransaction
     public void ResetForRestore(long revisionBump, bool keepsStandby = false)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(revisionBump);
-        ResetStandby(keepsStandby);
+        _standby.ResetForRestore(keepsStandby);
         revisionBump = Standby.IsStandby ? 0 : revisionBump;
         foreach (var alarm in AlarmRecords.List(_overlay, AlarmType.None))
             _overlay.Delete(AlarmRecords.Key(alarm.Alarm, alarm.MemberID));
@@ -259,6 +264,32 @@ public sealed partial class StoreTransaction
     }
 
     private StoreError? Admit(Command command) => CheckServing(command) ?? CostLimitReplay.Check(command, _overlay, _state);
+
+    /// <summary>Users can change in a standby, because the agent copies them with ordinary requests.</summary>
+    private StoreError? CheckServing(Command command) =>
+        !Standby.Serves && (RequestShape.NeedsServing(command) || (Standby.IsFrozen && AuthTable.IsSupported(command.OperationCase)))
+            ? StandbyErrors.ForClients(Standby)
+            : null;
+
+    private StoreResult<StandbyStatus> ChangeStandby(StandbyChange change, long unixMs)
+    {
+        var error = change.Changes is { } changes ? ApplySource(changes, unixMs) : _standby.Apply(change, _auth, Revision, unixMs);
+        if (error is not null)
+            return error;
+        // The other cluster may have reached later revisions, so clients must reload, as after a restore.
+        if (change.HasForceAtRevision && Revision + StandbyState.ForcedRevisionBump is var raised)
+            _state = _state.CompactedTo(raised) with { Revision = raised };
+        return new StandbyStatus();
+    }
+
+    private StoreError? ApplySource(SourceChanges changes, long unixMs)
+    {
+        var replay = new SourceReplay(_overlay, _standby, _leaseChanges ??= [], unixMs);
+        var error = CheckWrite(replay.Check(changes, Revision), needsSpace: RequestShape.MayPut(changes));
+        if (error is null)
+            replay.Apply(changes, Revision, BeginRevision, EndRevision);
+        return error;
+    }
 
     private CommandResult Execute(Command command)
     {

@@ -41,7 +41,7 @@ public sealed class RaftClusterStatus
 
     [Description("State of a standby, or of a source that is frozen for the promotion of one.")]
     [XMapType(XMapType.Atomic)]
-    public StandbyStatus? Standby { get; set; }
+    public FollowStatus? Standby { get; set; }
 
     [Description("State of the latest recovery from quorum loss. Unset if the operator has never proposed one.")]
     public RecoveryStatus? Recovery { get; set; }

@@ -3,6 +3,7 @@
 using System.Collections.Immutable;
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Agents;
 using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
 
@@ -126,7 +127,15 @@ internal sealed class ClusterView
     public StandbyView? Standby => Leader?.Identity?.Status?.Standby;
 
     /// <summary>The leader's report or, without a leader, the last one.</summary>
-    public StandbyStatus? StandbyStatus => Leader is null ? Status.Standby : Standby?.Status;
+    public FollowStatus? StandbyStatus => Leader is null ? Status.Standby : Standby?.Status;
+
+    /// <summary>The agent of a standby starts during the import, so that it takes over before the source can compact.</summary>
+    public bool NeedsFollowAgent => Desired.Cluster.Spec.Bootstrap?.Follow is not null
+        && (StandbyStatus.IsStandby() || (!Bootstrapped && ClusterId is not null)
+            || (Leader is null && Status.Standby is null && OwnFollowAgent is not null));
+
+    public AgentDeploymentView? OwnFollowAgent =>
+        Observation.Bootstrap.FollowAgent is { } agent && agent.OwnerUid == Desired.Uid ? agent : null;
 
     /// <inheritdoc cref="MemberReport.CorruptMembers"/>
     public IEnumerable<MemberId?> CorruptMembers => Leader?.Identity?.Status?.CorruptMembers ?? [];

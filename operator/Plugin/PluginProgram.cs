@@ -24,7 +24,7 @@ internal static class PluginProgram
             StatusCommand.Create(), PlanCommand.Create(), KeyCommands.Get(), KeyCommands.Put(), KeyCommands.Watch(), ctl,
             HistoryCommand.Create(), UsageCommands.Usage(), UsageCommands.Top(),
             BackupCommands.Backup(), BackupCommands.Backups(), RestoreCommand.Create(), RollbackCommand.Create(), RecoverCommand.Create(),
-            PromoteCommand.Create(), MemberCommands.Restart(), MemberCommands.Replace(), ReportCommand.Create(), CompletionCommand.Create(),
+            PromotionCommand.Create(), MemberCommands.Restart(), MemberCommands.Replace(), ReportCommand.Create(), CompletionCommand.Create(),
         };
         if (arguments is ["__complete", .. var words])
             return await CompletionCommand.CompleteAsync(root, words);

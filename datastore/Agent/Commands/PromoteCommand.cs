@@ -163,7 +163,7 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
             if (status.State.Stall is not null)
                 throw Failure($"{Describe(status)} Remove the cause, or promote with --force.");
             status = await WaitAsync(static current => current.HasAgent);
-            await RequireHealthyMembersAsync(status);
+            await RequireHealthyMembersAsync();
             if (!await ConfirmAsync($"{Describe(status)}\nThe source will reject all writes from now on.", "Freeze it?"))
                 return null;
 
@@ -200,7 +200,7 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
         return await AwaitPhaseAsync(status, Phase.Promoted);
     }
 
-    private async Task RequireHealthyMembersAsync(StandbyStatus status)
+    private async Task RequireHealthyMembersAsync()
     {
         var listed = await standby.Members.CallAsync(
             member => new Cluster.ClusterClient(member).MemberListAsync(new() { Linearizable = true }, SourceCluster.Options(call.Stop)));
@@ -216,7 +216,7 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
             }
             catch (RpcException error)
             {
-                throw Failure($"The member {member.Url} of cluster {status.Header.ClusterId:x} is not healthy. {error.ToFailure().Message}");
+                throw Failure($"The member {member.Url} is not healthy. {error.ToFailure().Message}");
             }
         }
     }

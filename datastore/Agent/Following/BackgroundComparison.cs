@@ -57,7 +57,7 @@ internal sealed class BackgroundComparison(SourceCluster source, StandbyCluster 
         var request = new RangeRequest { Key = _next, RangeEnd = MirroredRange.All.End, Serializable = true, Limit = _pageKeys };
         var own = await standby.RangeAsync(request, stop);
 
-        // etcd counts all keys of a range, whatever the limit, so the range ends with the page.
+        // etcd counts all keys of a range, regardless of the limit, so the range ends with the page.
         request.RangeEnd = own.More ? MirroredRange.After(own.Kvs[^1].Key) : request.RangeEnd;
         (request.Revision, request.Limit) = (own.Header.Revision, _pageKeys + 1);
         var wanted = await ReadSourceAsync(status, request, stop);

@@ -2,6 +2,7 @@
 
 using System.Threading.Channels;
 using Google.Protobuf;
+using Raft.AgentApi;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.V1;
 
@@ -28,7 +29,7 @@ internal sealed class RevisionQueue(long bytesMax, FileStream? file = null)
     {
         var bytes = part.ToByteArray();
         if (file is not null && _written > bytesMax)
-            throw new AgentException(AgentApi.AgentFailureReason.InsufficientSpace, "The source's writes have filled the scratch directory.");
+            throw new AgentException(AgentFailureReason.InsufficientSpace, "The source's writes have filled the scratch directory.");
         if (file is not null)
             await RandomAccess.WriteAsync(file.SafeFileHandle, bytes, _written, stop);
 

@@ -35,7 +35,7 @@ internal sealed class StandbyCluster(ClusterClient members) : IDisposable
     public Task<StandbyStatus> AbandonAsync(StandbyStatus basis, string reason, CancellationToken stop) =>
         ChangeAsync(basis, new() { Phase = new() { Attempt = basis.State.Attempt, Phase = Phase.Following, Reason = reason } }, stop);
 
-    /// <summary>Waits out a restart or an election, so that the caller keeps its watch, which the source could not resume forever.</summary>
+    /// <summary>Waits out a restart or an election, so that the caller keeps its watch, which a compaction could end.</summary>
     public async Task<StandbyStatus> ApplyAsync(StandbyStatus basis, SourceChanges changes, CancellationToken stop)
     {
         while (true)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
+using Raft.KeyValue.Auth;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Writing;
@@ -38,7 +39,35 @@ internal sealed class StandbyTable(Overlay overlay, StandbyState state)
         State = next;
     }
 
-    public StoreError? Report(ReportChange change, long unixMs)
+    /// <summary>Applies any change except those of the source's keys and leases.</summary>
+    public StoreError? Apply(StandbyChange change, AuthTable auth, long revision, long unixMs) => change.ActionCase switch
+    {
+        StandbyChange.ActionOneofCase.Report => Report(change.Report, unixMs),
+        StandbyChange.ActionOneofCase.Phase => ChangePhase(change.Phase, revision, unixMs),
+        StandbyChange.ActionOneofCase.ForceAtRevision => Force(change.ForceAtRevision, revision, unixMs),
+        StandbyChange.ActionOneofCase.Freeze => Freeze(change.Freeze),
+        StandbyChange.ActionOneofCase.Release => Release(change.Release),
+        StandbyChange.ActionOneofCase.Passwords => SetPasswords(change.Passwords, auth),
+        _ => StandbyErrors.InvalidChange,
+    };
+
+    /// <summary>
+    /// A recovery can lose the end of an attempt, so it abandons the attempt. The new cluster ID then makes the freeze look like that of
+    /// another standby, which the agent never releases.
+    /// </summary>
+    public void ResetForRestore(bool keepsStandby)
+    {
+        if (keepsStandby)
+        {
+            Abandon("the standby has been recovered", State.PhaseUnixMs);
+            return;
+        }
+
+        DeleteStagedChanges();
+        Set(new());
+    }
+
+    private StoreError? Report(ReportChange change, long unixMs)
     {
         if (!State.IsStandby)
             return StandbyErrors.NotStandby;
@@ -74,7 +103,7 @@ internal sealed class StandbyTable(Overlay overlay, StandbyState state)
             Change(next => (next.Phase, next.PhaseUnixMs, next.AbandonedBecause) = (Phase.Following, unixMs, reason));
     }
 
-    public StoreError? ChangePhase(PhaseChange change, long revision, long unixMs)
+    private StoreError? ChangePhase(PhaseChange change, long revision, long unixMs)
     {
         var isCurrent = change.Attempt == State.Attempt;
         if (State.Phase == Phase.None)
@@ -101,7 +130,7 @@ internal sealed class StandbyTable(Overlay overlay, StandbyState state)
         return null;
     }
 
-    public StoreError? Force(long approvedRevision, long revision, long unixMs)
+    private StoreError? Force(long approvedRevision, long revision, long unixMs)
     {
         if (State.Serves)
             return StandbyErrors.NotStandby;
@@ -116,10 +145,11 @@ internal sealed class StandbyTable(Overlay overlay, StandbyState state)
                 (next.Phase, next.PhaseUnixMs, next.PromotedRevision, next.WasForced) = (Phase.Promoted, unixMs, revision, true);
             next.FrozenBy = 0;
         });
+        DeleteStagedChanges();
         return null;
     }
 
-    public StoreError? Freeze(ulong id)
+    private StoreError? Freeze(ulong id)
     {
         if (State.IsStandby)
             return StandbyErrors.Following with { Kind = StoreErrorKind.FailedPrecondition };
@@ -131,10 +161,36 @@ internal sealed class StandbyTable(Overlay overlay, StandbyState state)
     }
 
     /// <summary>Ignores another ID, because a delayed request of an earlier attempt must not release a later one.</summary>
-    public void Release(ulong id)
+    private StoreError? Release(ulong id)
     {
         if (State.FrozenBy == id)
             Change(static next => next.FrozenBy = 0);
+        return null;
+    }
+
+    private StoreError? SetPasswords(PasswordHashes passwords, AuthTable auth)
+    {
+        if (!State.IsStandby)
+            return StandbyErrors.NotStandby;
+        // An unchanged password keeps its tokens.
+        foreach (var user in passwords.Users.Where(user => auth.State.FindUser(user.Name) is { } own && own.PasswordHash != user.Hash))
+        {
+            auth.Apply(new Command
+            {
+                AuthUserChangePassword = new() { Name = user.Name, HashedPassword = user.Hash.ToBase64() },
+                PermitsPassword = true,
+            });
+        }
+
+        return null;
+    }
+
+    private void DeleteStagedChanges()
+    {
+        if (State.StagedChanges == 0)
+            return;
+        StagedChanges.Delete(overlay, [.. StagedChanges.ReadParts(overlay)]);
+        Change(static next => next.StagedChanges = 0);
     }
 
     private static void Enter(StandbyState next, PhaseChange change, long revision, long unixMs)

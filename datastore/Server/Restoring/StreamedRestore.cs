@@ -119,7 +119,8 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
         BootstrapErrors.CheckRevisionBump(bump);
         state.EnsureReached(target);
         var position = state.Position;
-        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), bump, end.RootUser, end.KeepsStandby || start.Format == Format.Source);
+        var keepsStandby = end.KeepsStandby || start.Format == Format.Source;
+        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), bump, end.RootUser, keepsStandby);
         logger.BackupRestored(position.Revision, position.LogIndex, bump);
         return new() { Restored = position, NotedRevisions = { state.NotedRevisions.ToDictionary() } };
     }

@@ -69,7 +69,7 @@ internal static class MemberProber
     private static StandbyView Convert(StandbyStatus standby)
     {
         var (state, report) = (standby.State, standby.State.Report ?? new());
-        var status = new Api.StandbyStatus
+        var status = new Api.FollowStatus
         {
             Phase = state.IsFrozen ? Api.StandbyPhases.Frozen
                 : state is { Stall: not null, IsPromoting: false } ? Api.StandbyPhases.Stalled

@@ -12,15 +12,10 @@ namespace Raft.Operator.Planning.Recovery;
 /// </summary>
 internal static class StandbyRule
 {
-    /// <summary>The agent starts during the import, so that it takes over before the source can compact.</summary>
-    public static bool NeedsAgent(ClusterView view) => view.Desired.Cluster.Spec.Bootstrap?.Follow is not null
-        && (view.StandbyStatus.IsStandby() || view is { Bootstrapped: false, ClusterId: not null }
-            || (view is { Leader: null, Status.Standby: null } && FindOwnAgent(view) is not null));
-
     public static Step? RunAgent(ClusterView view)
     {
-        var (cluster, observed, own) = (view.Desired.Cluster, view.Observation.Bootstrap, FindOwnAgent(view));
-        if (!NeedsAgent(view))
+        var (cluster, observed, own) = (view.Desired.Cluster, view.Observation.Bootstrap, view.OwnFollowAgent);
+        if (!view.NeedsFollowAgent)
         {
             // Only the agent ends a promotion, and releases the source.
             var isBusy = view.StandbyStatus.IsPromoting() || (view.StandbyStatus.IsStandby() && view.StandbyStatus!.SourceMayBeFrozen);
@@ -55,15 +50,12 @@ internal static class StandbyRule
     {
         _ when view.Desired.Cluster.Spec.Bootstrap?.Follow is null => new("NoSource", "spec.bootstrap.follow is not set; set it again"),
         { Image: null } => BootstrapWorkloads.Disabled,
-        { FollowAgent: { } agent } when FindOwnAgent(view) is null =>
+        { FollowAgent: { } agent } when view.OwnFollowAgent is null =>
             new("NameConflict", $"Deployment {agent.Name} was not created for this RaftCluster: delete it"),
         var observed => observed.FollowAgent?.StartProblem,
     };
 
-    public static AgentDeploymentView? FindOwnAgent(ClusterView view) =>
-        view.Observation.Bootstrap.FollowAgent is { } agent && agent.OwnerUid == view.Desired.Uid ? agent : null;
-
-    private static bool IsDone(PromotionRequest request, StandbyStatus status) => request.Action switch
+    private static bool IsDone(PromotionRequest request, FollowStatus status) => request.Action switch
     {
         PromotionAction.Confirm => status.Attempt == request.Number && status.Phase is StandbyPhases.Confirmed or StandbyPhases.Promoted,
         PromotionAction.Cancel => status.Attempt > request.Number || status.Phase is StandbyPhases.Following or StandbyPhases.Stalled,
@@ -71,7 +63,7 @@ internal static class StandbyRule
         _ => status.Attempt >= request.Number,
     };
 
-    private static string? FindObstacle(ClusterView view, PromotionRequest request, StandbyStatus status) => request.Action switch
+    private static string? FindObstacle(ClusterView view, PromotionRequest request, FollowStatus status) => request.Action switch
     {
         PromotionAction.Force when status.SourceResponds => "the source still responds; stop it, or use a planned promotion",
         PromotionAction.Force => status.Revision == request.Number ? null : "the revision has changed since the approval",

@@ -38,7 +38,7 @@ internal static class PhaseReport
         return rule.Phase ?? (isDegraded ? Phases.Degraded : Settled(view.StandbyStatus));
     }
 
-    private static string Settled(StandbyStatus? standby) =>
+    private static string Settled(FollowStatus? standby) =>
         standby.IsPromoting() ? StandbyPhases.Following : standby.RejectsWrites() ? standby!.Phase! : Phases.Running;
 
     private static bool IsCreating(ClusterCondition condition) =>

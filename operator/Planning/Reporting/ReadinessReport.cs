@@ -87,7 +87,7 @@ internal static class ReadinessReport
             : ReadyState.Reconciling(new(false, "Progressing", step.Reason));
     }
 
-    private static string Describe(StandbyStatus? standby) =>
+    private static string Describe(FollowStatus? standby) =>
         standby.RejectsWrites() ? "the cluster rejects writes; see the condition Following" : "the cluster accepts writes";
 
     /// <summary>Returns when the last expansion, move or rolling update has ended, or null while one is in progress.</summary>

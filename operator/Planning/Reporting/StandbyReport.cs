@@ -16,7 +16,7 @@ internal static class StandbyReport
     /// <summary>Each status update triggers a reconciliation, so reporting every new revision would cause a busy loop.</summary>
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
 
-    public static StandbyStatus? CreateStatus(ClusterView view)
+    public static FollowStatus? CreateStatus(ClusterView view)
     {
         if (view.Standby?.Status is not { } current)
             return view.StandbyStatus;
@@ -52,10 +52,10 @@ internal static class StandbyReport
         condition is { Type: ConditionTypes.Following, Status: "False", Reason: not (StandbyPhases.Promoted or StandbyPhases.Frozen) };
 
     /// <summary>The approval of a forced promotion names the revision, so that is current whenever one is possible.</summary>
-    private static StandbyStatus WithoutProgress(StandbyStatus status) =>
+    private static FollowStatus WithoutProgress(FollowStatus status) =>
         status with { Revision = status.SourceResponds ? 0 : status.Revision, SourceRevision = 0, LagSeconds = 0, UpdatedAt = null };
 
-    private static string Describe(StandbyStatus status) => "the cluster follows its source, and rejects writes"
+    private static string Describe(FollowStatus status) => "the cluster follows its source, and rejects writes"
         + (status.OldPasswords ? "; users have changed in the source, so passwords may differ" : "")
         + (status.AbandonedBecause is { } reason ? $"; the last promotion was abandoned: {reason}" : "");
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Operator.Planning.Recovery;
 
 namespace Raft.Operator.Planning.Rules;
 
@@ -25,7 +24,7 @@ internal static class HibernationRule
     public static string? FindObstacle(ClusterView view) =>
         view.Slots.FirstOrDefault(view.Move.IsDeleting) is { } slot ? $"{slot.Name} has left its PVC, which is marked for deletion"
         : view.Status.Mirroring == true ? "the migration from etcd has had its cutover"
-        : StandbyRule.NeedsAgent(view) || StandbyRule.FindOwnAgent(view) is not null
+        : view.NeedsFollowAgent || view.OwnFollowAgent is not null
             ? "the standby has been promoted, or spec.bootstrap.follow has been removed"
         : Dependencies.IsRecovering(view) || RestoreSource.IsRequired(view.Desired.Cluster) ? "the restore or the recovery has finished"
         : null;

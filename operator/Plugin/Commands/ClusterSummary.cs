@@ -17,7 +17,7 @@ internal sealed record ProblemSummary(string Reason, string? Message, string Rem
 internal sealed record ClusterSummary(
     string Name, string Namespace, string? Phase, string? Activity, int Tolerance, bool? AuthEnabled, DateTime? LastVerifiedBackup,
     RecoverableRangeStatus? Recoverable, List<MemberSummary> Members, List<ProblemSummary> Problems, string? Notice, bool? Stale,
-    IList<RecoverableRangeStatus>? FormerRecoverable, StandbyStatus? Standby)
+    IList<RecoverableRangeStatus>? FormerRecoverable, FollowStatus? Standby)
 {
     public static async Task<ClusterSummary> ReadAsync(Invocation call, RaftCluster cluster)
     {

@@ -83,7 +83,7 @@ internal static class StatusCommand
 
             """);
         if (summary.Standby is { } standby)
-            Console.WriteLine($"Standby:           {Terminal.Clean(PromoteCommand.Describe(standby))}");
+            Console.WriteLine($"Standby:           {Terminal.Clean(PromotionCommand.Describe(standby))}");
 
         Terminal.Table(["MEMBER", "ROLE", "HEALTH", "NODE", "VERSION", "LAG", "SIZE"], summary.Members.Select(member => new object?[]
         {

@@ -22,10 +22,10 @@ internal sealed class PodLoad : IAsyncDisposable
     private Task _running = Task.CompletedTask;
     private long _writtenBytes;
 
-    public PodLoad(StoreClient client, PodSamples samples, int pods, CancellationToken stop)
+    public PodLoad(StoreClient client, PodSamples samples, int pods, CancellationToken stop, int putsPerSecond = PutsPerSecond)
     {
         (_client, _samples, Pods, _end) = (client, samples, pods, CancellationTokenSource.CreateLinkedTokenSource(stop));
-        Puts = new(PutsPerSecond, async () => await client.Kv.PutAsync(
+        Puts = new(putsPerSecond, async () => await client.Kv.PutAsync(
             CreatePut(RandomNumberGenerator.GetInt32(pods)), deadline: DateTime.UtcNow + PutTimeout, cancellationToken: stop));
     }
 

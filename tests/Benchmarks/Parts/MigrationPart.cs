@@ -18,6 +18,9 @@ namespace Raft.Benchmarks.Parts;
 /// <summary>Moves a large, busy etcd cluster to a standby, and compares all keys and leases.</summary>
 internal sealed class MigrationPart(BenchmarkPlan plan, string apiServer, string agentProgram, CancellationToken stop)
 {
+    /// <summary>Half of the load at which both clusters together leave no idle time on two cores.</summary>
+    private const int PutsPerSecond = PodLoad.PutsPerSecond / 2;
+
     private const int Leases = 1_000;
     private const string Lag = "median lag (s)";
     private const string Pause = "pause of writes (s)";
@@ -28,15 +31,17 @@ internal sealed class MigrationPart(BenchmarkPlan plan, string apiServer, string
 
     private readonly Dictionary<string, double> _results = [];
 
-    private TimeSpan SteadyTime => TimeSpan.FromSeconds(plan.Seconds ?? 120);
+    private TimeSpan SteadyTime => TimeSpan.FromSeconds(plan.Seconds ?? 60);
 
     public async Task<PartReport> RunAsync()
     {
         var kind = plan.Servers.First(static kind => !kind.IsEtcd).ForLargeStore();
         var samples = await PodSamples.LoadAsync(apiServer, kind, plan.Data, stop);
-        await using var etcd = new MeasuredCluster(plan.Servers.First(static kind => kind.IsEtcd), plan.Data);
+        var old = plan.Servers.First(static kind => kind.IsEtcd);
+        await using var etcd = new MeasuredCluster(old with { Program = old.Program.With("--snapshot-count=5000") }, plan.Data);
         await using var standby = new LocalStandby(kind.Program, size: 3, agentProgram, plan.Data.FullName);
         await Task.WhenAll(etcd.StartAsync(), standby.StartMembersAsync());
+        await FillAsync(etcd, samples);
         using var source = new StoreClient(await etcd.GetLeaderAsync(), stop);
         using var target = new StoreClient(standby.Cluster.Members[0], stop);
         await MoveAsync(etcd, standby, samples, source, target);
@@ -52,17 +57,22 @@ internal sealed class MigrationPart(BenchmarkPlan plan, string apiServer, string
         var text = string.Create(CultureInfo.InvariantCulture, $"""
             {Markdown.Table(["measurement", "result"], rows)}
 
-            One run. Three members of etcd hold {plan.Keys:N0} pods ({plan.Keys * samples.AverageBytes / 1e9:0.#} GB) and {Leases:N0} leases,
-            under the load of the large control plane, with a compaction every minute. The standby's three members and the agent share the
-            machine with them. The lag is the time from etcd's response to a put until a watcher of the standby has it, during
-            {SteadyTime.TotalSeconds} s. The pause runs from the last write that etcd acknowledges to the standby's first. It includes
-            stopping etcd with SIGTERM, and SIGKILL after one second. The comparison covers values, revisions, versions, leases and TTLs.
+            One run. Three etcd members hold {plan.Keys:N0} pods ({plan.Keys * samples.AverageBytes / 1e9:0.#} GB) and {Leases:N0} leases.
+            A client replaces {PutsPerSecond} pods per second, and compacts every minute. The standby's three members and the agent share
+            the machine with them, and twice this load leaves it no idle time. So that its members fit into memory, etcd runs with
+            `--snapshot-count=5000`, and restarts after it has been filled.
+
+            The lag is the time from etcd's response to a put until a watcher of the standby has it, during {SteadyTime.TotalSeconds} s.
+            The pause runs from the last write that etcd acknowledges to the standby's first. It includes stopping etcd with SIGTERM, and
+            SIGKILL after one second. The comparison covers values, revisions, versions, leases and TTLs.
             """);
         return new([AtMost(1, Lag), AtMost(10, Pause), AtMost(512, Memory)], text, HasFailures: _results[Differences] > 0);
     }
 
-    private async Task MoveAsync(MeasuredCluster etcd, LocalStandby standby, PodSamples samples, StoreClient source, StoreClient target)
+    /// <summary>etcd keeps its log in memory, so the members would need 6 GB each unless they restart after a snapshot.</summary>
+    private async Task FillAsync(MeasuredCluster etcd, PodSamples samples)
     {
+        using var source = new StoreClient(await etcd.GetLeaderAsync(), stop);
         await using var load = new PodLoad(source, samples, plan.Keys, stop);
         await load.FillAsync();
         await Parallel.ForAsync(1, Leases + 1, stop, async (id, token) =>
@@ -71,6 +81,13 @@ internal sealed class MigrationPart(BenchmarkPlan plan, string apiServer, string
             await source.Kv.PutAsync(new() { Key = StoreClient.Key("/leased/", id), Lease = id }, cancellationToken: token);
         });
         await Task.WhenAll(etcd.Members.Select(etcd.WaitUntilCaughtUpAsync));
+        await Task.WhenAll(etcd.Members.Select(static member => member.Process!.TerminateAsync()));
+        await etcd.StartAsync();
+    }
+
+    private async Task MoveAsync(MeasuredCluster etcd, LocalStandby standby, PodSamples samples, StoreClient source, StoreClient target)
+    {
+        await using var load = new PodLoad(source, samples, plan.Keys, stop, PutsPerSecond);
         load.Start();
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var started = Stopwatch.StartNew();

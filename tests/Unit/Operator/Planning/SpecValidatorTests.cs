@@ -22,7 +22,7 @@ public sealed class SpecValidatorTests
         ["spec.compaction replaces the auto-compaction flags; remove them from spec.serverOptions.extraFlags"] = spec =>
             (spec.Compaction, spec.ServerOptions) = (new() { Retention = "1h" }, ExtraFlag("auto-compaction-retention")),
         ["spec.version is empty"] = spec => spec.Version = "",
-        ["spec.bootstrap must contain exactly one of backup, etcd and etcdSnapshot"] = spec => spec.Bootstrap = new(),
+        ["spec.bootstrap must contain exactly one of backup, etcd, etcdSnapshot and follow"] = spec => spec.Bootstrap = new(),
         ["spec.bootstrap.backup must contain exactly one of name and storeRef"] = spec => spec.Bootstrap = new() { Backup = new() },
         ["clusterName, clusterNamespace and clusterId in spec.bootstrap.backup require storeRef"] = spec =>
             spec.Bootstrap = new() { Backup = new() { Name = "a", ClusterId = "c1" } },

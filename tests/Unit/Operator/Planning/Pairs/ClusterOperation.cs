@@ -36,7 +36,7 @@ internal sealed record ClusterOperation(string Name, Func<OperatorSimulation, Ac
         Once("restart the operator", run => run.RestartOperator()),
     ];
 
-    /// <summary>What users do to a standby, in addition to everything else.</summary>
+    /// <summary>The additional operations on a standby.</summary>
     public static readonly IReadOnlyList<ClusterOperation> OfStandby =
     [
         new("promote", run =>

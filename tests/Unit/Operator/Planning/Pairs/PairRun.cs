@@ -95,7 +95,7 @@ internal sealed class PairRun
             AssertSettled(standby);
     }
 
-    private void AssertSettled(StandbyStatus standby)
+    private void AssertSettled(FollowStatus standby)
     {
         Assert.Equal(standby.Phase, _run.Cluster.Status.Standby?.Phase);
         Assert.True(_run.Cluster.GetAnnotation(Labels.Promote) is null, "a request could take effect later");

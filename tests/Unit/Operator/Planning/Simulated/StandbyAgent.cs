@@ -8,7 +8,7 @@ using static Raft.Operator.Api.StandbyPhases;
 
 namespace Raft.Operator.Planning.Tests.Simulated;
 
-/// <summary>Simulates the replicated state of a standby, its source, and an agent that advances a promotion by a phase per second.</summary>
+/// <summary>Simulates the replicated state of a standby, its source, and an agent that completes one phase per second.</summary>
 internal sealed class StandbyAgent(OperatorSimulation run)
 {
     private string? _phase;
@@ -87,7 +87,7 @@ internal sealed class StandbyAgent(OperatorSimulation run)
         Assert.True(_isRequested || request.Action == PromotionAction.Cancel, "the operator promotes without a request");
         if (request.Action == PromotionAction.Force)
         {
-            Assert.False(View!.Status.SourceResponds, "a forced promotion is requested beside a running source");
+            Assert.False(View!.Status.SourceResponds, "a forced promotion is requested while the source is running");
             _phase = Promoted;
         }
         else if (request.Action == PromotionAction.Cancel && request.Number == _attempt && _phase != Promoted)

@@ -5,7 +5,7 @@ using KubeOps.Abstractions.Entities.Attributes;
 namespace Raft.Operator.Api;
 
 /// <summary>The state of a standby or of its frozen source, as the leader has last reported it.</summary>
-public sealed record StandbyStatus
+public sealed record FollowStatus
 {
     [Description("Following or Stalled; during a promotion Requested, Freezing, Drained and Confirmed; then Promoted. Frozen in a source.")]
     public string? Phase { get; set; }
@@ -44,7 +44,7 @@ public sealed record StandbyStatus
     public DateTime? UpdatedAt { get; set; }
 }
 
-/// <summary>Values of <see cref="StandbyStatus.Phase"/>.</summary>
+/// <summary>Values of <see cref="FollowStatus.Phase"/>.</summary>
 public static class StandbyPhases
 {
     public const string Following = "Following";
@@ -57,9 +57,9 @@ public static class StandbyPhases
     public const string Frozen = "Frozen";
 
     /// <summary>Whether a cluster with this status rejects writes.</summary>
-    public static bool RejectsWrites(this StandbyStatus? status) => status is { Phase: not Promoted };
+    public static bool RejectsWrites(this FollowStatus? status) => status is { Phase: not Promoted };
 
-    public static bool IsStandby(this StandbyStatus? status) => status is { Phase: not (Promoted or Frozen) };
+    public static bool IsStandby(this FollowStatus? status) => status is { Phase: not (Promoted or Frozen) };
 
-    public static bool IsPromoting(this StandbyStatus? status) => status?.Phase is Requested or Freezing or Drained or Confirmed;
+    public static bool IsPromoting(this FollowStatus? status) => status?.Phase is Requested or Freezing or Drained or Confirmed;
 }

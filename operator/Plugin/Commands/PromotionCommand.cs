@@ -9,7 +9,7 @@ using Raft.Operator.Plugin.Runtime;
 
 namespace Raft.Operator.Plugin.Commands;
 
-internal static class PromoteCommand
+internal static class PromotionCommand
 {
     private static readonly Option<bool> Stopped = new("--source-stopped") { Description = "Confirm that the frozen etcd has stopped." };
     private static readonly Option<bool> Cancel = new("--cancel") { Description = "Abandon the promotion, and release the source." };
@@ -24,7 +24,7 @@ internal static class PromoteCommand
             Flags.Cluster, Stopped, Cancel, Force, OldPasswords, Flags.Yes,
         }.Changing(RunAsync);
 
-    public static string Describe(StandbyStatus status) => status.IsStandby()
+    public static string Describe(FollowStatus status) => status.IsStandby()
         ? $"{status.Phase} at revision {status.Revision}, at most {status.LagSeconds} s behind its source"
             + (status.Compared ? "" : "; not all keys have been compared")
         : $"{status.Phase} at revision {status.Revision}";
@@ -54,7 +54,7 @@ internal static class PromoteCommand
             await PromoteAsync(call, cluster, standby);
     }
 
-    private static async Task ForceAsync(Invocation call, RaftCluster cluster, StandbyStatus standby)
+    private static async Task ForceAsync(Invocation call, RaftCluster cluster, FollowStatus standby)
     {
         if (standby.SourceResponds)
             throw new PluginException("the source has responded within the last 10 s; stop it and wait, or promote without --force");
@@ -64,7 +64,7 @@ internal static class PromoteCommand
             call.Say($"{cluster.Name()} accepts writes. Restart applications that hold locks or leases, and take a backup.");
     }
 
-    private static async Task CancelAsync(Invocation call, RaftCluster cluster, StandbyStatus standby)
+    private static async Task CancelAsync(Invocation call, RaftCluster cluster, FollowStatus standby)
     {
         if (!await RequestAsync(call, cluster, PromotionAction.Cancel, standby.Attempt, static now => now?.Phase != StandbyPhases.Promoted))
             return;
@@ -74,7 +74,7 @@ internal static class PromoteCommand
         call.Say("The promotion has been abandoned, and the source accepts writes.");
     }
 
-    private static async Task PromoteAsync(Invocation call, RaftCluster cluster, StandbyStatus standby)
+    private static async Task PromoteAsync(Invocation call, RaftCluster cluster, FollowStatus standby)
     {
         var (name, attempt) = (cluster.Name(), standby.Attempt);
         if (call.Get(Stopped))
@@ -108,7 +108,7 @@ internal static class PromoteCommand
 
     /// <returns>False if the caller does not wait.</returns>
     private static async Task<bool> RequestAsync(
-        Invocation call, RaftCluster cluster, PromotionAction action, long number, Func<StandbyStatus?, bool> isAccepted)
+        Invocation call, RaftCluster cluster, PromotionAction action, long number, Func<FollowStatus?, bool> isAccepted)
     {
         var request = new PromotionRequest(action, ClusterId.Parse(cluster.Status.ClusterId)!.Value, number);
         if (!await call.AnnotateAsync<RaftCluster>(cluster.Name(), Labels.Promote, request.ToString()))
