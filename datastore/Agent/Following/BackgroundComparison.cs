@@ -3,7 +3,6 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Agent.Mirroring;
-using Raft.Client;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;

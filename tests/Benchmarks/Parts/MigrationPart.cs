@@ -94,17 +94,18 @@ internal sealed class MigrationPart(BenchmarkPlan plan, string apiServer, string
         await standby.StartAgentAsync(string.Join(',', etcd.Members.Select(static member => member.ClientUrl)));
         var (compacting, memory) = (CompactAsync(etcd, source, end.Token), WatchMemoryAsync(standby.Agent, end.Token));
 
-        await WaitAsync(standby, "import (s)", started, async () => (await ReadAsync(target)).State.IsStandby);
-        await WaitAsync(standby, "until it has three voters (s)", started, async () =>
+        await WaitAsync(standby, "imported", started, async () => (await ReadAsync(target)).State.IsStandby);
+        Record("import (s)", started.Elapsed.TotalSeconds);
+        await WaitAsync(standby, "three voters", started, async () =>
             (await new Cluster.ClusterClient(target.Channel).MemberListAsync(new())).Members.Count(static one => !one.IsLearner) == 3);
-        await WaitAsync(standby, "until it has caught up and compared all keys (s)", started, async () =>
+        await WaitAsync(standby, "caught up, and compared all keys", started, async () =>
             await ReadAsync(target) is { State.Report.IsCompared: true, LagMs: < 3000 });
-        Record("failed puts until then", load.Puts.Take().Failures);
+        Record("failed puts until the standby has compared all keys", load.Puts.Take().Failures);
 
         var lags = await MeasureLagsAsync(source, target);
         Record(Lag, lags[lags.Count / 2]);
         Record("longest lag (s)", lags[^1]);
-        Record("failed puts in that time", load.Puts.Take().Failures);
+        Record("failed puts while the lag is measured", load.Puts.Take().Failures);
         await end.CancelAsync();
         await compacting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Record(Memory, await memory >> 20);
@@ -144,11 +145,11 @@ internal sealed class MigrationPart(BenchmarkPlan plan, string apiServer, string
             await ((Task)check).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (check.IsCompletedSuccessfully && await check)
                 break;
-            if (standby.Agent.HasExited || started.Elapsed > 2 * ControlPlaneRound.Limit)
+            if (standby.Agent.HasExited || started.Elapsed > TimeSpan.FromHours(1))
                 throw new TimeoutException($"{title}: {standby.Agent.RecentOutput}");
         }
 
-        Record(title, started.Elapsed.TotalSeconds);
+        await Console.Error.WriteLineAsync($"{title} after {started.Elapsed.TotalSeconds:0} s");
     }
 
     /// <summary>Returns sorted lags in seconds. Samples start at a fixed rate, so that a long delay counts as often as it lasts.</summary>
