@@ -127,11 +127,9 @@ internal sealed class ServerMetrics
         Gauge(
             "raft_server_frozen", "Whether the cluster is frozen for the promotion of its standby.",
             static member => member.Node.Store.Standby.IsFrozen ? 1 : 0);
-        All.ObserveGauge(
-            "raft_server_standby_lag_seconds", "A standby has all writes of its source that are older than this. Absent in other clusters.",
-            () => _host.Running is { Node.Store.Standby.IsStandby: true } member
-                ? member.DescribeStandby(TimeProvider.System).LagMs / 1000.0
-                : null);
+        Gauge(
+            "raft_server_standby_lag_seconds", "A standby has all writes of its source that are older than this. 0 in other clusters.",
+            static member => member.Node.Store.Standby.IsStandby ? member.DescribeStandby(TimeProvider.System).LagMs / 1000.0 : 0);
     }
 
     private void AddVersions()

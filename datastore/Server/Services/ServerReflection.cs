@@ -19,7 +19,7 @@ internal static class ServerReflection
         Protocol.Etcd.Locks.Lock.Descriptor, Election.Descriptor, Sessions.Descriptor, MemberStatus.Descriptor,
         Grpc.Health.V1.Health.Descriptor, Grpc.Reflection.V1Alpha.ServerReflection.Descriptor,
         Grpc.Reflection.V1.ServerReflection.Descriptor, Archive.Descriptor, Migration.Descriptor, Passwords.Descriptor, Tenants.Descriptor,
-        Revisions.Descriptor,
+        Revisions.Descriptor, Standby.Descriptor,
     ];
 
     public static void AddReflection(this IServiceCollection services)

@@ -141,7 +141,7 @@ public sealed class FollowingTests
             return pair.Standby.Agent.Output;
         }
 
-        Assert.Matches("needs a user with the root role", await FailAsync("--source-user=reader:secret"));
+        Assert.Matches("needs the root role", await FailAsync("--source-user=reader:secret"));
         Assert.Matches("Raise --quota-backend-bytes", await FailAsync("--source-user=root:secret"));
         var member = pair.Standby.Cluster.Members[0];
         await member.Process!.DisposeAsync();

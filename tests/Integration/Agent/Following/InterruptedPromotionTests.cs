@@ -90,7 +90,7 @@ public sealed class InterruptedPromotionTests(ITestOutputHelper output)
             member => new Standby.StandbyClient(member).ChangeAsync(new() { ClusterId = status.Header.ClusterId, Phase = change }));
     }
 
-    private static Task CancelAsync(StandbyPair pair) => ChangeAsync(pair, Phase.Following);
+    private static async Task CancelAsync(StandbyPair pair) => await ChangeAsync(pair, Phase.Following);
 
     private static async Task InterruptImportAsync(StandbyPair pair, Victim victim)
     {

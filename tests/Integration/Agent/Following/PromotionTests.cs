@@ -4,7 +4,6 @@ using Raft.Agent.Mirroring;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.Agent.Tests.Following.StandbyPair;
-using static Raft.Protocol.V1.StandbyState.Types;
 
 namespace Raft.Agent.Tests.Following;
 

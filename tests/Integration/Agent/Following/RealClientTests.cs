@@ -62,7 +62,7 @@ public sealed class RealClientTests(ITestOutputHelper output)
             await Until.TrueAsync("both watchers have all events", () => seen.Count >= names.Length && Watched().Length >= names.Length);
             Assert.DoesNotContain(clients, static client => client.IsCompleted);
             await ended.CancelAsync();
-            await Task.WhenAll(clients).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Record.ExceptionAsync(() => Task.WhenAll(clients));
             Assert.Equal(names, seen.Take(names.Length));
             Assert.Equal(names, Watched().Take(names.Length));
             Assert.DoesNotContain("two holders", File.ReadAllLines($"{folder}/turns"));
