@@ -4,9 +4,9 @@ using Google.Protobuf;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
+using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using static Raft.Protocol.Etcd.RangeRequest.Types;
 
 namespace Raft.KeyValue;
 
@@ -30,8 +30,7 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
     public bool IsComplete { get; private set; }
 
     /// <summary>Whether the response consists of a single page, regardless of its size.</summary>
-    public bool IsOnePage { get; } = request.RangeEnd.IsEmpty || request.CountOnly || RangeQuery.IsFiltered(request)
-        || request.SortTarget != SortTarget.Key || request.SortOrder == SortOrder.Descend;
+    public bool IsOnePage { get; } = !RequestShape.IsList(request);
 
     /// <summary>Reads the next page. If the observer throws, the next call reads the same page.</summary>
     /// <param name="view">A current view.</param>

@@ -156,7 +156,7 @@ public sealed class StoreTransaction
         if (!_state.HasCompactionWork)
             return false;
         var next = Compaction.Step(_overlay, _state, maxChanges, shouldStop);
-        if (_times.Latest != default)
+        if (_times.Latest != default && next.Main > _state.NextCompaction.Main)
             _times.RemoveBefore(next.Main, previous: _state.NextCompaction.Main);
         _state = _state with { NextCompaction = next };
         return _state.HasCompactionWork;

@@ -82,6 +82,32 @@ public sealed class StoreView : IDisposable
         return RangeQuery.Run(metered, request, Revision, CompactedRevision, read, CreateCounter(metered));
     }
 
+    /// <summary>Like <see cref="Range"/>, but returns the pairs apart from the response: encoded, and without large values.</summary>
+    /// <exception cref="ArgumentException">The request is not a list (see <see cref="RequestShape.IsList"/>).</exception>
+    public (StoreResult<RangeResponse> Result, IReadOnlyList<ListPart> Parts) List(
+        RangeRequest request, AuthIdentity? identity = null, IReadObserver? read = null)
+    {
+        if (!RequestShape.IsList(request))
+            throw new ArgumentException("The request is not a list.", nameof(request));
+        if (Check(request, identity) is { } error)
+            return (error, []);
+
+        using var encoder = new ListEncoder(request.KeysOnly);
+        var metered = new MeteredReader(Reader, read);
+        var result = RangeQuery.Run(metered, request, Revision, CompactedRevision, read, CreateCounter(metered), encoder);
+        var parts = encoder.Complete();
+        metered.Charge(parts.Sum(static part => part.Gaps));
+        return (result, parts);
+    }
+
+    /// <summary>Loads the large values of a part that <see cref="List"/> has returned. Threads can fill different parts at once.</summary>
+    /// <param name="rangeKeys">The count of the response.</param>
+    public void Fill(ListPart part, long rangeKeys)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        part.Fill(_committed.Ordered, rangeKeys);
+    }
+
     /// <summary>Executes a read-only transaction (see <see cref="RequestShape.IsReadOnly"/>).</summary>
     /// <param name="identity">The caller, as in <see cref="Range"/>.</param>
     /// <exception cref="ArgumentException">The transaction contains writes, so it must be replicated.</exception>

@@ -87,7 +87,7 @@ internal sealed class EventLoop
         Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, _halt);
         LeaseHandover = new LeaseHandover(ports.Forwarder, Inbox, Reads, _leaseExpiry, _applier);
         CommitBatching = new CommitBatching(Consensus, () => ports.Wake(false));
-        HistoryCompaction = new HistoryCompaction(options, Store, Inbox, _applyQueue, _halt);
+        HistoryCompaction = new HistoryCompaction(options, ports, Store, Inbox, _applyQueue, _halt);
         Conversion = new ConversionSteps(options, Store, Inbox, _applyQueue);
         Snapshots = new SnapshotSender(Consensus, ports, Inbox, _applyQueue, _applier, _halt);
         _logCompactor = new LogCompactor(options, Consensus, ports, Inbox, Snapshots, _halt);

@@ -38,6 +38,9 @@ public sealed record NodePorts(
     /// <summary>Called from any thread if a part of the spare log cannot be read. The member continues without that part.</summary>
     public Action<Exception> SpareLogLost { get; init; } = static _ => { };
 
+    /// <summary>Gets the duration of a step of history compaction, and calls back from any thread when the next one may run.</summary>
+    public Action<TimeSpan, Action> PauseCompaction { get; init; } = static (_, resume) => resume();
+
     /// <summary>Whether an error means that the store is damaged. The node then halts the store, but keeps running.</summary>
     public Func<Exception, bool> IsDamage { get; init; } = static _ => false;
 

@@ -71,6 +71,9 @@ public sealed class ConcurrentStore : IDisposable
     /// <inheritdoc cref="KeyValueStore.CompactionProgress"/>
     public long CompactionProgress => _store.CompactionProgress;
 
+    /// <summary>The number of changes that commits have added to the history since startup. Intended for the writer.</summary>
+    public long Changes { get; private set; }
+
     /// <summary>The current users and roles.</summary>
     public AuthState Auth => Volatile.Read(ref _auth);
 
@@ -125,6 +128,7 @@ public sealed class ConcurrentStore : IDisposable
             Volatile.Write(ref _writtenBytes, _writtenBytes + Math.Max(0, growth + obsoleteBytes));
         }
 
+        Changes += transaction.Events.Count;
         Operations.Add(transaction.Operations);
     }
 

@@ -27,9 +27,10 @@ public static class EtcdSnapshotExport
     /// Returns the snapshot in chunks. The enumeration blocks on the disk, and reads all keys and the history before the first chunk. As
     /// in etcd, the checksum is a separate chunk that <c>remaining_bytes</c> does not count.
     /// </summary>
-    public static IEnumerable<SnapshotResponse> ReadChunks(StoreView view, CancellationToken cancellationToken)
+    /// <param name="onRead">Called for each scanned record. It can pause the export, or throw to cancel it.</param>
+    public static IEnumerable<SnapshotResponse> ReadChunks(StoreView view, Action onRead)
     {
-        var writer = new BoltWriter(GetBuckets(view, cancellationToken));
+        var writer = new BoltWriter(GetBuckets(view, onRead));
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var (chunk, filled, remaining) = (new byte[ChunkBytes], 0, writer.LengthBytes);
         foreach (var pages in writer.EncodePages())
@@ -53,9 +54,9 @@ public static class EtcdSnapshotExport
         yield return new() { Blob = ByteString.CopyFrom(hash.GetHashAndReset()) };
     }
 
-    private static BoltBucket[] GetBuckets(StoreView view, CancellationToken cancellationToken) =>
+    private static BoltBucket[] GetBuckets(StoreView view, Action onRead) =>
     [
-        new(KeyBucket, GetVersions(view, isOutline: false, cancellationToken), GetVersions(view, isOutline: true, cancellationToken)),
+        new(KeyBucket, GetVersions(view, isOutline: false, onRead), GetVersions(view, isOutline: true, onRead)),
         new(MetaBucket, GetCompaction(view.CompactedRevision)),
 
         // etcd's format cannot record a revocation in progress. Such a lease gets the shortest TTL, so that it expires after the restore.
@@ -69,8 +70,8 @@ public static class EtcdSnapshotExport
         .. GetQuotas([.. view.Quotas()]),
     ];
 
-    private static IEnumerable<BoltElement> GetVersions(StoreView view, bool isOutline, CancellationToken cancellationToken) =>
-        view.Versions(SortBytesMax, cancellationToken.ThrowIfCancellationRequested, isOutline).Select(static version =>
+    private static IEnumerable<BoltElement> GetVersions(StoreView view, bool isOutline, Action onRead) =>
+        view.Versions(SortBytesMax, onRead, isOutline).Select(static version =>
             new BoltElement(EncodeRevision(version.Revision, version.Sub, version.IsTombstone), version.Pair));
 
     /// <summary>The quotas are numbered, because a key cannot be empty, whereas a prefix can.</summary>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using PairMessage = Raft.Protocol.Etcd.KeyValue;
 
@@ -75,13 +76,15 @@ internal readonly ref struct StoredPair
     /// <summary>The encoded length of the pair with its value.</summary>
     public int CompleteLength => LengthWithoutValue + BytesLength(ValueLength);
 
-    private int LengthWithoutValue => EncodedLength(Key, CreateRevision, ModRevision, Version, default, Lease);
+    public int LengthWithoutValue => EncodedLength(Key, CreateRevision, ModRevision, Version, default, Lease);
 
     public int GetReferenceLength(int sub) => LengthWithoutValue + NumberLength(ValueLength) + NumberLength(sub);
 
+    public void EncodeWithoutValue(Span<byte> target) => Encode(target, Key, CreateRevision, ModRevision, Version, default, Lease);
+
     public void EncodeReference(Span<byte> target, int sub)
     {
-        Encode(target, Key, CreateRevision, ModRevision, Version, default, Lease);
+        EncodeWithoutValue(target);
         target = target[LengthWithoutValue..];
         WriteNumber(ref target, ValueLengthTag, ValueLength);
         WriteNumber(ref target, SubTag, sub);
@@ -149,6 +152,7 @@ internal readonly ref struct StoredPair
         target = target[length..];
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong ReadVarint(scoped ref ReadOnlySpan<byte> source)
     {
         var number = 0ul;
@@ -165,6 +169,7 @@ internal readonly ref struct StoredPair
         throw new InvalidDataException("A stored key-value pair contains a truncated varint.");
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ReadOnlySpan<byte> Take(scoped ref ReadOnlySpan<byte> source, ulong length)
     {
         if (length > (ulong)source.Length)

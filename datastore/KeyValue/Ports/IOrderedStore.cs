@@ -25,6 +25,11 @@ public interface IOrderedReader : IDisposable
     /// <summary>Returns a copy of the value, or null if the key does not exist.</summary>
     byte[]? Get(ReadOnlySpan<byte> key);
 
+    /// <summary>Copies a value of a known length. Returns false if the key does not exist, or if its value has another length.</summary>
+    /// <param name="rangeKeys">The number of keys in the range that is being read. It shows whether caching the value can help.</param>
+    bool TryCopy(ReadOnlySpan<byte> key, Span<byte> target, long rangeKeys) =>
+        Get(key) is { } value && value.Length == target.Length && value.AsSpan().TryCopyTo(target);
+
     /// <summary>Opens a cursor over the current contents. Position the cursor before reading from it.</summary>
     IOrderedCursor OpenCursor();
 

@@ -34,14 +34,18 @@ internal sealed class MeteredReader(IStateReader reader, IReadObserver? observer
 
     public IForwardCursor OpenCursor(byte[] end) => new MeteredCursor(this, reader.OpenCursor(end));
 
-    private void Charge(int bytes, long skippedEntries)
+    /// <summary>Adds a cost, such as that of lookups that the request makes later.</summary>
+    public void Charge(long cost)
     {
-        Cost += 1 + (bytes / BytesPerRecord) + (skippedEntries / SkippedEntriesPerRecord);
+        Cost += cost;
         if (Cost < _nextReport)
             return;
         _nextReport = Cost + ReportInterval;
         observer?.OnWork();
     }
+
+    private void Charge(int bytes, long skippedEntries) =>
+        Charge(1 + (bytes / BytesPerRecord) + (skippedEntries / SkippedEntriesPerRecord));
 
     private sealed class MeteredCursor(MeteredReader meter, IForwardCursor cursor) : IForwardCursor
     {

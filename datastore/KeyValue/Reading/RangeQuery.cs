@@ -32,29 +32,32 @@ internal sealed class RangeQuery
     private readonly RangeRequest _request;
     private readonly long _pairsMax;
     private readonly IReadObserver? _read;
+    private readonly ListEncoder? _encoder;
     private readonly List<PairMessage> _pairs = [];
 
     private readonly bool _keepsOnlyFirst;
 
     private bool _hasDroppedPairs;
+    private ByteString? _nextPage;
     private long _count;
     private long _comparisonCost;
 
-    private RangeQuery(RangeRequest request, IReadObserver? read)
+    private RangeQuery(RangeRequest request, IReadObserver? read, ListEncoder? encoder)
     {
-        (_request, _read) = (request, read);
+        (_request, _read, _encoder) = (request, read, encoder);
         _pairsMax = GetPairsMax(request);
         _keepsOnlyFirst = KeepsOnlyFirst(request);
     }
 
     /// <param name="counter">Must be null if the reader includes uncommitted changes.</param>
+    /// <param name="encoder">Receives the pairs of a list, which the response then lacks.</param>
     public static StoreResult<RangeResponse> Run(
         IStateReader reader, RangeRequest request, long current, long compacted, IReadObserver? read = null,
-        RangeCounter? counter = null)
+        RangeCounter? counter = null, ListEncoder? encoder = null)
     {
         if (CheckRevision(request.Revision, current, compacted) is { } error)
             return error;
-        var query = new RangeQuery(request, read);
+        var query = new RangeQuery(request, read, encoder);
         query.Read(reader, request.Revision > 0 ? request.Revision : current, current, counter);
         return query.Respond(current);
     }
@@ -109,12 +112,12 @@ internal sealed class RangeQuery
         using var scan = Scan(reader, range, revision, current);
         while (scan.MoveNext())
         {
-            Add(reader, _pairs.Count < _pairsMax ? scan.Pair : default);
+            Add(reader, _count < _pairsMax ? scan.Pair : default);
             if (counter is not null && _count - ScannedKeysMax >= _pairsMax)
             {
                 _count = counter.Count(_request.Key, _request.RangeEnd, revision, scan, _count);
-                if (_pairs is [.., var last, _])
-                    counter.Remember(new(ByteString.CopyFrom([.. last.Key.Span, 0]), _request.RangeEnd, revision, _count - _request.Limit));
+                if (_nextPage is not null)
+                    counter.Remember(new(_nextPage, _request.RangeEnd, revision, _count - _request.Limit));
                 return;
             }
         }
@@ -122,10 +125,11 @@ internal sealed class RangeQuery
 
     private void Add(IStateReader reader, ReadOnlySpan<byte> encoded)
     {
-        _count++;
-        if (_pairs.Count >= _pairsMax)
+        if (++_count > _pairsMax)
             return;
         var pair = new StoredPair(encoded);
+        if (_count == _request.Limit)
+            _nextPage = ByteString.CopyFrom([.. pair.Key, 0]);
         if (!PassesFilters(_request, pair))
             return;
         if (_keepsOnlyFirst && _pairs.Count > 0)
@@ -138,7 +142,12 @@ internal sealed class RangeQuery
 
         var withoutValue = !NeedsValues(_request);
         _read?.OnPart(withoutValue ? pair.Key.Length : pair.IsReference ? pair.CompleteLength : encoded.Length);
-        _pairs.Add(LargeValues.ToMessage(reader, pair, withoutValue));
+        if (_encoder is null)
+            _pairs.Add(LargeValues.ToMessage(reader, pair, withoutValue));
+        else if (_count < _pairsMax)
+            _encoder.Add(pair, encoded);
+        else
+            _hasDroppedPairs = true;
     }
 
     private bool SortsBefore(StoredPair pair, PairMessage other) =>

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue.Layout;
-using Raft.KeyValue.Reading;
 
 namespace Raft.KeyValue.Writing;
 
@@ -39,6 +38,7 @@ internal static class Compaction
         List<(byte[] Key, byte[] Record)> stripped)
     {
         using var cursor = overlay.OpenCursor(KeyLayout.ChangeKey(state.CompactionEnd));
+        using var tombstones = new TombstoneFinder(overlay);
         var (processed, bytes) = (0, 0L);
         for (var hasCurrent = cursor.SeekAtOrAfter(KeyLayout.ChangeKey(state.NextCompaction));
             hasCurrent && cursor.Key[0] == KeyLayout.Changes;
@@ -68,7 +68,7 @@ internal static class Compaction
             }
 
             overlay.LiveGrowth -= RecordSize.OfChange(change);
-            if (change.IsDelete && FindTombstone(overlay, change.Key, position) is { } tombstone)
+            if (change.IsDelete && tombstones.Find(change.Key, position) is { } tombstone)
             {
                 obsolete.Add(tombstone.Key);
                 overlay.LiveGrowth -= tombstone.Bytes;
@@ -80,21 +80,5 @@ internal static class Compaction
         }
 
         return state.CompactionEnd;
-    }
-
-    /// <summary>Returns the store key and the size of a change's tombstone, or null if the key has changed since.</summary>
-    private static (byte[] Key, long Bytes)? FindTombstone(Overlay overlay, ReadOnlySpan<byte> key, ChangePosition position)
-    {
-        foreach (var keyspace in (ReadOnlySpan<byte>)[KeyLayout.Deleted, KeyLayout.Current])
-        {
-            if (PairLookup.TryGetIn(overlay, keyspace, key, out var current))
-            {
-                return StoredVersion.PositionOf(current.Span) == position
-                    ? (KeyLayout.Prefixed(keyspace, key), RecordSize.OfVersion(current.Span))
-                    : null;
-            }
-        }
-
-        return null;
     }
 }

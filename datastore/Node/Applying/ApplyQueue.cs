@@ -26,7 +26,7 @@ internal sealed class ApplyQueue(
     /// Maximum time that an iteration spends applying entries, in milliseconds. Thousands of cheap commands can add up to an election
     /// timeout.
     /// </summary>
-    private const int IterationMs = 50;
+    public const int IterationMs = 50;
 
     private readonly List<LogEntry> _pending = [];
     private readonly List<Action> _postponed = [];

@@ -106,9 +106,10 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, boo
             // reservation until the response has been sent.
             if (context.Features.Get<UnsentRange>() is { } range)
             {
-                await range.SendAsync(context.Response.BodyWriter);
+                await range.Writing;
             }
-            else if (ResponseBudget.HasLargeUnsentResponse(context))
+
+            if (ResponseBudget.HasLargeUnsentResponse(context))
             {
                 await context.Response.BodyWriter.FlushAsync();
             }

@@ -32,6 +32,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
     private static readonly TimeSpan DurationMax = TimeSpan.FromSeconds(30);
 
     private readonly CancellationToken _aborted = context.RequestAborted;
+    private int? _copies;
     private int _parts;
     private long _bytes;
     private Reservation? _reservation;
@@ -45,7 +46,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
     /// <summary>Whether the read has exceeded the limits of a cheap read.</summary>
     public bool IsExpensive { get; private set; }
 
-    private long NeededBytes => _bytes * ResponseBudget.GetCopies(context);
+    private long NeededBytes => _bytes * (_copies ??= ResponseBudget.GetCopies(context));
 
     private long ReservedBytes => _reservation is null ? 0 : _reservation.Bytes - _earlierBytes;
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
-using Raft.KeyValue.Ports;
 using Raft.Server.Accounting;
 using Raft.Server.Rpc;
 
@@ -21,7 +20,7 @@ internal sealed class ReadScheduler(
     /// <param name="read">Produces the response, and reports to the observer. It may be called more than once.</param>
     /// <exception cref="RpcException">RESOURCE_EXHAUSTED: the read exceeds its time limit or needs too much memory.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
-    public async ValueTask<T> RunAsync<TArgument, T>(HttpContext context, TArgument argument, Func<TArgument, IReadObserver, T> read)
+    public async ValueTask<T> RunAsync<TArgument, T>(HttpContext context, TArgument argument, Func<TArgument, ReadProgress, T> read)
     {
         context.RequestAborted.ThrowIfCancellationRequested();
         var progress = new ReadProgress(budget, context, time);
@@ -53,6 +52,24 @@ internal sealed class ReadScheduler(
             {
                 throw new RpcException(AdmissionErrors.NoMemoryForResponse);
             }
+        }
+    }
+
+    /// <summary>Runs the last steps of a read, in about their order. The read is not restarted from here on.</summary>
+    /// <param name="step">Gets the number of a step. It must be thread-safe, and take about a millisecond.</param>
+    /// <param name="getRequests">Returns the number of this member's writes and reads so far.</param>
+    public void RunSteps(ReadProgress progress, int count, Action<int> step, Func<long> getRequests)
+    {
+        if (progress.IsExpensive)
+        {
+            var before = getRequests();
+            _expensive.Share(count, step, progress.OnWork, hasOtherClients: () => getRequests() != before);
+            return;
+        }
+
+        for (var number = 0; number < count; number++)
+        {
+            step(number);
         }
     }
 

@@ -50,9 +50,9 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
 
     /// <summary>Whether a large response has been written but not sent yet.</summary>
     public static bool HasLargeUnsentResponse(HttpContext context) =>
-        context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > 0 and var bytes }
-            ? bytes >= LargeBytes
-            : context.Features.Get<UnsentRange>() is not null;
+        context.Features.Get<UnsentRange>() is { } range
+            ? range.Bytes >= LargeBytes || !range.Writing.IsCompletedSuccessfully
+            : context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: >= LargeBytes };
 
     /// <summary>Returns the memory that this call's response needs, as a multiple of the response size.</summary>
     public static int GetCopies(HttpContext context) => context.Features.Get<ResponseReservation>()?.Copies ?? 1;

@@ -1,23 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Diagnostics;
-using Raft.Consensus;
+using System.Diagnostics.CodeAnalysis;
 using Raft.KeyValue;
 using Raft.Node;
+using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Pacing;
 using Raft.Storage.Ordered;
 
 namespace Raft.Server.BackgroundTasks;
 
 /// <summary>
-/// Computes hashes of this member's data, both for its own corruption checks and on request from peers. Hashes are computed one at a time
-/// on a separate thread, from a view of the store, so hashing does not block writes.
+/// Computes hashes of this member's data for corruption checks, one at a time, and for clients. Each is computed on a separate thread, from
+/// a view of the store, so hashing does not block writes.
 /// </summary>
-internal sealed class StateHashing(Node.Node node, StoreDamage damage) : IDisposable
+[SuppressMessage("Design", "CA1001", Justification = "A client's hash can outlive the member, and holds a semaphore.")]
+internal sealed class StateHashing(Node.Node node, StoreDamage damage, StorePace pace)
 {
-    private const int BytesBetweenPauses = 1 << 20;
+    private const int RequestsMax = 4;
 
-    private readonly SemaphoreSlim _running = new(1, 1);
+    /// <summary>By default, etcdctl waits for 5 s.</summary>
+    private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly SemaphoreSlim _checks = new(1);
+    private readonly SemaphoreSlim _requests = new(RequestsMax);
 
     /// <summary>Returns the revision range that can be hashed using the given view.</summary>
     public static HashRange GetRange(StoreView view) => new(view.Revision, view.CompactedRevision);
@@ -34,59 +40,45 @@ internal sealed class StateHashing(Node.Node node, StoreDamage damage) : IDispos
         using var view = node.Store.OpenView();
         var range = GetRange(view);
         var common = range.Intersect(new HashRange(request.Revision, request.CompactRevision));
-
-        // Without a leader, there are few requests to protect, and the cluster may be waiting for the member that asks.
-        var isThrottled = node.Status.Consensus.Leader != MemberId.None;
         return new StateHashResponse
         {
             Revision = range.Revision,
             CompactRevision = range.CompactedRevision,
             Linearizable = isCurrent,
-            Hash = common.IsEmpty ? 0 : await HashAsync(view, common, isThrottled, cancellation),
+            Hash = common.IsEmpty ? 0 : await HashAsync(view, common, isThrottled: true, cancellation),
         };
     }
 
     /// <summary>Computes the hash of a range.</summary>
     /// <param name="view">A view that contains the range. It must stay open until the method completes.</param>
     /// <param name="range">The range, which must not be empty.</param>
-    /// <param name="isThrottled">
-    /// Whether to sleep for half of the elapsed time, which leaves CPU time and disk bandwidth for client requests.
-    /// </param>
-    public async Task<uint> HashAsync(StoreView view, HashRange range, bool isThrottled, CancellationToken cancellation)
+    /// <param name="isThrottled">Whether the hash yields to clients.</param>
+    public Task<uint> HashAsync(StoreView view, HashRange range, bool isThrottled, CancellationToken cancellation) => RunAsync(
+        _checks, isThrottled ? StorePace.Patience : TimeSpan.Zero,
+        read => view.HashBetween(range.CompactedRevision, range.Revision, read).HashKv, cancellation);
+
+    /// <summary>Computes a hash for a client. It yields for less than half of its timeout, and never within a short one.</summary>
+    public Task<StoreResult<HashKVResponse>> HashKvAsync(long revision, TimeSpan? timeout, CancellationToken cancellation) => RunAsync(
+        _requests, (timeout - ShortTimeout) / 2 is { } patience && patience < StorePace.Patience ? patience : StorePace.Patience,
+        read =>
+        {
+            using var view = node.Store.OpenView();
+            return view.HashKv(revision, read);
+        },
+        cancellation);
+
+    private async Task<T> RunAsync<T>(SemaphoreSlim turns, TimeSpan patience, Func<Action<int>, T> hash, CancellationToken cancellation)
     {
-        await _running.WaitAsync(cancellation);
+        var job = pace.Begin(patience, cancellation);
+        await turns.WaitAsync(cancellation);
         try
         {
-            return await Task.Factory.StartNew(
-                () => Hash(view, range, isThrottled, cancellation), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            return await job.RunAsync(() => hash(_ => job.Yield()));
         }
         finally
         {
-            _running.Release();
+            turns.Release();
         }
-    }
-
-    public void Dispose() => _running.Dispose();
-
-    private static uint Hash(StoreView view, HashRange range, bool isThrottled, CancellationToken cancellation)
-    {
-        var (bytes, since) = (0L, Stopwatch.GetTimestamp());
-        return view.HashBetween(range.CompactedRevision, range.Revision, read =>
-        {
-            bytes += read;
-            if (bytes < BytesBetweenPauses)
-            {
-                return;
-            }
-
-            cancellation.ThrowIfCancellationRequested();
-            if (isThrottled)
-            {
-                cancellation.WaitHandle.WaitOne(Stopwatch.GetElapsedTime(since));
-            }
-
-            (bytes, since) = (0, Stopwatch.GetTimestamp());
-        }).HashKv;
     }
 
     /// <summary>

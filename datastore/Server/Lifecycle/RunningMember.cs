@@ -5,6 +5,7 @@ using Raft.Node;
 using Raft.Protocol.V1;
 using Raft.Server.BackgroundTasks;
 using Raft.Server.Options;
+using Raft.Server.Pacing;
 using Raft.Server.Space;
 using Raft.Storage;
 using Raft.Storage.Disk;
@@ -25,7 +26,6 @@ internal sealed class RunningMember : IAsyncDisposable
     private readonly PeerTransport _transport;
     private readonly NodeLoop _loop;
     private readonly WatchLoop _watchLoop;
-    private readonly StateHashing _hashing;
     private readonly BackgroundTaskRunner _tasks;
     private readonly SpaceKeeper _space;
     private readonly SpaceWait _spaceWait;
@@ -37,7 +37,8 @@ internal sealed class RunningMember : IAsyncDisposable
         (Identity, _log, Store, _transport, _loop, Node) = (identity, log, store, transport, loop, node);
         _logger = loggers.CreateLogger<RunningMember>();
         _watchLoop = new WatchLoop(node.Watches);
-        _hashing = new StateHashing(node, store.Damage);
+        Pace = new StorePace(() => (Requests, !node.IsLightlyLoaded), Environment.ProcessorCount, time);
+        Hashing = new StateHashing(node, store.Damage, Pace);
         _tasks = new BackgroundTaskRunner(time, _logger);
         _spaceWait = spaceWait;
         _space = new SpaceKeeper(node, store, () => log.SpareBytes, options.QuotaBackendBytes, time, _logger);
@@ -50,7 +51,7 @@ internal sealed class RunningMember : IAsyncDisposable
             },
             () => node.Members, command => node.ProposeAsync(command));
         Health = new MemberHealth(node, loop, transport, options.ElectionTimeout, _logger);
-        Corruption = new CorruptionCheck(node, _hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
+        Corruption = new CorruptionCheck(node, Hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
     }
 
     public MemberIdentity Identity { get; }
@@ -58,6 +59,10 @@ internal sealed class RunningMember : IAsyncDisposable
     public Node.Node Node { get; }
 
     public RocksStore Store { get; }
+
+    public StorePace Pace { get; }
+
+    public StateHashing Hashing { get; }
 
     public CorruptionCheck Corruption { get; }
 
@@ -75,6 +80,9 @@ internal sealed class RunningMember : IAsyncDisposable
 
     /// <inheritdoc cref="PeerTransport.UnsentSnapshots"/>
     public IEnumerable<(MemberId To, long Bytes)> UnsentSnapshots => _transport.UnsentSnapshots;
+
+    /// <summary>A number that grows with each write and each read.</summary>
+    public long Requests => (long)Node.Status.Consensus.Applied.Value + Node.Store.Operations.Ranges;
 
     public bool HasLeader => Node.Status.Consensus.Leader != MemberId.None;
 
@@ -120,9 +128,11 @@ internal sealed class RunningMember : IAsyncDisposable
             source => failed(LostData.CreateError(identity, options, "was started before", $"member {source}")));
         var transport = new PeerTransport(peers, inbox, loggers.CreateLogger<PeerTransport>());
         var loop = new NodeLoop(options.HeartbeatInterval, log);
+        RunningMember? member = null;
         var ports = new NodePorts(log, store, transport, transport, loop.Wake, loop.RunInBackground, failed)
         {
             SpareLog = log,
+            PauseCompaction = (work, resume) => member!.Pace.Resume(work, resume),
             SpareLogLost = error => loggers.CreateLogger<RunningMember>().SpareLogLost(error.Message),
             IsDamage = error => DataDamage.IsReportedBy(error) || (error is StoreException && store.Damage.IsFound),
             Removed = () => removed("local Raft log"),
@@ -138,7 +148,7 @@ internal sealed class RunningMember : IAsyncDisposable
             },
         };
         var node = new Node.Node(MemberConfiguration.CreateNodeOptions(options, identity), ports, recovered);
-        var member = new RunningMember(identity, log, store, transport, loop, node, spaceWait, options, time, loggers);
+        member = new RunningMember(identity, log, store, transport, loop, node, spaceWait, options, time, loggers);
         member._logger.IdentityKnown(identity.MemberId, identity.ClusterId);
         try
         {
@@ -157,7 +167,7 @@ internal sealed class RunningMember : IAsyncDisposable
             throw;
         }
 
-        inbox.Hash = member._hashing.HandleAsync;
+        inbox.Hash = member.Hashing.HandleAsync;
         inbox.Attach(node);
         endpoint.Serve(peers, inbox, transport);
         if (node.Status.Consensus.Configuration.Voters.SetEquals([new MemberId(identity.MemberId)]))
@@ -234,7 +244,6 @@ internal sealed class RunningMember : IAsyncDisposable
         _log.Dispose();
         Node.Store.Dispose();
         Store.Dispose();
-        _hashing.Dispose();
         _tasks.Dispose();
     }
 
@@ -262,7 +271,7 @@ internal sealed class RunningMember : IAsyncDisposable
         _tasks.StartPeriodic("Converting the store", stop => Store.Damage.IsFound ? Task.CompletedTask : conversion.RunAsync(stop));
         var logEnd = Node.Status.Consensus.Last.Index;
         _tasks.Start(
-            "Counting the keys", stop => KeyCounting.RunAsync(Node.Store, () => Node.Status.Consensus.Applied < logEnd, time, stop));
+            "Counting the keys", stop => KeyCounting.RunAsync(Node.Store, Pace, () => Node.Status.Consensus.Applied < logEnd, time, stop));
         _tasks.Start(
             "Automatic compaction",
             stop => AutoCompaction.RunAsync(options.AutoCompaction, new NodeCompactionTarget(Node, directory), time, _logger, stop));

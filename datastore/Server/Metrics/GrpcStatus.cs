@@ -37,7 +37,8 @@ internal static class GrpcStatus
 
     /// <summary>Returns the size of a unary response message, which gRPC leaves in the output buffer.</summary>
     public static long UnsentMessageBytes(HttpContext context) =>
-        context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > MessageFrame.PrefixBytes and var bytes }
+        context.Features.Get<UnsentRange>()?.Bytes
+        ?? (context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > MessageFrame.PrefixBytes and var bytes }
             ? bytes - MessageFrame.PrefixBytes
-            : context.Features.Get<UnsentRange>()?.Bytes ?? 0;
+            : 0);
 }

@@ -14,8 +14,13 @@ internal static class EarlyRejection
     public static void Respond(HttpContext context, Status status)
     {
         context.Response.ContentType = ContentType;
-        context.Response.Headers["grpc-status"] = ((int)status.StatusCode).ToString(CultureInfo.InvariantCulture);
-        context.Response.Headers["grpc-message"] = PercentEncode(status.Detail);
+        SetStatus(context.Response.Headers, status);
+    }
+
+    public static void SetStatus(IHeaderDictionary fields, Status status)
+    {
+        fields["grpc-status"] = ((int)status.StatusCode).ToString(CultureInfo.InvariantCulture);
+        fields["grpc-message"] = PercentEncode(status.Detail);
     }
 
     /// <summary>Escapes percent signs and all bytes except printable ASCII, as the gRPC protocol requires.</summary>

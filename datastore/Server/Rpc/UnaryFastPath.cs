@@ -75,9 +75,14 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
             response.Headers.ContentType = EarlyRejection.ContentType;
             await response.StartAsync();
             var bytes = message.CalculateSize();
-            if (bytes > 4 * UnsentRange.PartBytes && message is RangeResponse range)
+            if (message is RangeResponse { Kvs.Count: 0 } head && context.Features.Get<ListTransfer>() is { } list)
             {
-                context.Features.Set(new UnsentRange(range, bytes));
+                context.Features.Set(list.StartSending(response.BodyWriter, head));
+                await list.Reading;
+            }
+            else if (bytes > UnsentRange.WholeBytesMax && message is RangeResponse range)
+            {
+                context.Features.Set(UnsentRange.Start(response.BodyWriter, range, bytes));
             }
             else
             {
@@ -85,6 +90,10 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
             }
 
             context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers.GrpcStatus = "0";
+        }
+        catch (RpcException error) when (context.Response.HasStarted)
+        {
+            EarlyRejection.SetStatus(context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers, error.Status);
         }
         catch (RpcException error)
         {
@@ -115,6 +124,10 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
         {
             // The handler still uses the context and must count towards the admission limits until it returns.
             await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (context.Features.Get<ListTransfer>() is { } list)
+            {
+                await list.Reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
     }
 }

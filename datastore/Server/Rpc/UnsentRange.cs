@@ -2,33 +2,40 @@
 
 using System.IO.Pipelines;
 using Google.Protobuf;
+using Raft.KeyValue.Reading;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Rpc;
 
 /// <summary>
-/// A large response to a range that is encoded while it is sent. Encoding it at once would hold a second copy, and occupy a thread of the
-/// pool for as long as hundreds of writes take. It is a feature of the call, which ends before its response is sent.
+/// A response to a range that is being sent in parts. It is a feature of the call, which ends before its response is sent. Encoded messages
+/// can be concatenated, so each part is a response with some of the fields.
 /// </summary>
-internal sealed class UnsentRange(RangeResponse response, int bytes)
+/// <param name="Writing">Completes when only the last part remains to be flushed.</param>
+internal sealed record UnsentRange(int Bytes, Task Writing)
 {
-    public const int PartBytes = 256 * 1024;
+    /// <summary>Encoding a larger response at once would hold a second copy, and occupy a thread of the pool for too long.</summary>
+    public const int WholeBytesMax = 4 * ListPart.BytesMax;
 
-    public int Bytes => bytes;
+    public static UnsentRange Start(PipeWriter writer, RangeResponse response, int bytes) =>
+        new(bytes, WriteAsync(writer, response, bytes));
 
-    /// <summary>Encoded messages can be concatenated, so each part is a response with some of the fields.</summary>
-    public async Task SendAsync(PipeWriter writer)
+    /// <summary>Returns false if the client has left.</summary>
+    public static async ValueTask<bool> TryFlushAsync(PipeWriter writer) =>
+        await writer.FlushAsync() is { IsCompleted: false, IsCanceled: false };
+
+    private static async Task WriteAsync(PipeWriter writer, RangeResponse response, int bytes)
     {
         MessageFrame.WritePrefix(writer, bytes);
         var (part, partBytes) = (new RangeResponse { Header = response.Header }, 0);
         foreach (var pair in response.Kvs)
         {
             part.Kvs.Add(pair);
-            if ((partBytes += pair.CalculateSize()) >= PartBytes)
+            if ((partBytes += pair.CalculateSize()) >= ListPart.BytesMax)
             {
                 part.WriteTo(writer);
                 (part, partBytes) = (new(), 0);
-                if (await writer.FlushAsync() is { IsCompleted: true } or { IsCanceled: true })
+                if (!await TryFlushAsync(writer))
                 {
                     return;
                 }
@@ -37,6 +44,5 @@ internal sealed class UnsentRange(RangeResponse response, int bytes)
 
         (part.More, part.Count) = (response.More, response.Count);
         part.WriteTo(writer);
-        await writer.FlushAsync();
     }
 }

@@ -33,7 +33,7 @@ internal sealed class KvService(
     private const int PageBytes = RequestValidator.DefaultMaxRequestBytes;
 
     public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context) =>
-        RangeAsync(request, context.GetHttpContext());
+        RangeAsync(request, context.GetHttpContext(), isFastPath: false);
 
     public override async Task RangeStream(
         RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
@@ -64,7 +64,7 @@ internal sealed class KvService(
     /// <summary>Returns the fast path for a frequently called method, or null for any other method.</summary>
     public IMiddleware? FindFastPath(IMethod method) => method.FullName switch
     {
-        "/etcdserverpb.KV/Range" => CreateFastPath(RangeRequest.Parser, RangeAsync),
+        "/etcdserverpb.KV/Range" => CreateFastPath(RangeRequest.Parser, (request, call) => RangeAsync(request, call, isFastPath: true)),
         "/etcdserverpb.KV/Put" => CreateFastPath(PutRequest.Parser, PutAsync),
         "/etcdserverpb.KV/DeleteRange" => CreateFastPath(DeleteRangeRequest.Parser, DeleteRangeAsync),
         "/etcdserverpb.KV/Txn" => CreateFastPath(TxnRequest.Parser, TxnAsync),
@@ -91,7 +91,7 @@ internal sealed class KvService(
             : WriteAsync<TxnResponse>(context, request, invalid, new Command { Txn = request });
     }
 
-    private async Task<RangeResponse> RangeAsync(RangeRequest request, HttpContext context)
+    private async Task<RangeResponse> RangeAsync(RangeRequest request, HttpContext context, bool isFastPath)
     {
         try
         {
@@ -103,10 +103,44 @@ internal sealed class KvService(
             RequireServing(member, request.Serializable);
             call.Enter(CallPhase.Reading);
             var identity = await callers.AuthenticateAsync(member, context);
+            if (isFastPath && RequestShape.IsList(request))
+            {
+                var list = new ListTransfer();
+                context.Features.Set(list);
+                return await list.FollowAsync(ListAsync(member, request, identity, list, context));
+            }
+
             var response = (request.RangeEnd.IsEmpty ? TryReadKey(member, request, identity, context) : null) ?? await reads.RunAsync(
                 context, (member, request, identity), static (read, report) => Read(read.member, read.request, read.identity, report));
             call.Enter(CallPhase.Other);
             return response;
+        }
+        catch (Exception error) when (error is not RpcException)
+        {
+            throw errors.Convert(error, context);
+        }
+    }
+
+    /// <summary>Scans the keys of a list, and then reads its large values, which the fast path sends in the meantime.</summary>
+    private async Task ListAsync(RunningMember member, RangeRequest request, AuthIdentity? identity, ListTransfer list, HttpContext context)
+    {
+        try
+        {
+            await reads.RunAsync(context, request, (range, progress) =>
+            {
+                using var view = member.Node.Store.OpenView();
+                var (result, parts) = view.List(range, identity, progress);
+                var response = Complete(member, result);
+                var unfilled = list.Begin(response, parts);
+                reads.RunSteps(progress, unfilled.Length, Fill, () => member.Requests);
+                return response;
+
+                void Fill(int step)
+                {
+                    view.Fill(parts[unfilled[step]], response.Count);
+                    list.ReportFilled(unfilled[step]);
+                }
+            });
         }
         catch (Exception error) when (error is not RpcException)
         {

@@ -5,7 +5,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
-using Raft.KeyValue.Ports;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -127,7 +126,7 @@ internal sealed class LeaseService(
             context.GetHttpContext(), (member, identity), static (read, report) => ReadLeases(read.member, read.identity, report));
     }
 
-    private static List<ByteString> ReadKeys(RunningMember member, AuthIdentity? identity, long lease, IReadObserver report)
+    private static List<ByteString> ReadKeys(RunningMember member, AuthIdentity? identity, long lease, ReadProgress report)
     {
         using var view = member.Node.Store.OpenView();
         var keys = new List<ByteString>();
@@ -141,7 +140,7 @@ internal sealed class LeaseService(
         return keys;
     }
 
-    private static LeaseLeasesResponse ReadLeases(RunningMember member, AuthIdentity? identity, IReadObserver report)
+    private static LeaseLeasesResponse ReadLeases(RunningMember member, AuthIdentity? identity, ReadProgress report)
     {
         using var view = member.Node.Store.OpenView();
         RpcErrors.ThrowIfError(view.Auth.CheckUser(identity));

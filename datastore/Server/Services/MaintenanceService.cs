@@ -20,7 +20,7 @@ namespace Raft.Server.Services;
 
 /// <summary>Implements etcdserverpb.Maintenance. Everything except the status and the list of alarms requires the root role.</summary>
 internal sealed class MaintenanceService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, SnapshotExports exports,
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, SnapshotExports exports,
     WriteGate writes, ILogger<MaintenanceService> logger)
     : Maintenance.MaintenanceBase
 {
@@ -134,12 +134,12 @@ internal sealed class MaintenanceService(
     public override async Task<HashResponse> Hash(HashRequest request, ServerCallContext context)
     {
         var member = await RequireRootAsync(context);
-        var hash = await HashAsync(member, 0, context.CancellationToken);
+        var hash = await HashAsync(member, 0, context);
         return new HashResponse { Header = hash.Header, Hash = hash.Hash };
     }
 
     public override async Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context) =>
-        await HashAsync(await RequireRootAsync(context), request.Revision, context.CancellationToken);
+        await HashAsync(await RequireRootAsync(context), request.Revision, context);
 
     /// <summary>Sends this member's data in etcd's format. As in etcd, the call does not need a quorum.</summary>
     public override async Task Snapshot(
@@ -149,7 +149,7 @@ internal sealed class MaintenanceService(
         try
         {
             await exports.SendAsync(
-                member.Node.Store,
+                member.Node.Store, member.Pace,
                 (chunk, ended) =>
                 {
                     (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), ProductVersion.EtcdCluster);
@@ -222,13 +222,9 @@ internal sealed class MaintenanceService(
     private static string Format(AlarmMember alarm) =>
         (alarm.MemberID == 0 ? "" : $"memberID:{alarm.MemberID} ") + $"alarm:{alarm.Alarm.ToString().ToUpperInvariant()} ";
 
-    private Task<HashKVResponse> HashAsync(RunningMember member, long revision, CancellationToken cancellation) =>
-        reads.RunExpensiveAsync(() => HashKv(member, revision, cancellation), cancellation);
-
-    private static HashKVResponse HashKv(RunningMember member, long revision, CancellationToken cancellation)
+    private static async Task<HashKVResponse> HashAsync(RunningMember member, long revision, ServerCallContext context)
     {
-        using var view = member.Node.Store.OpenView();
-        var result = view.HashKv(revision, _ => cancellation.ThrowIfCancellationRequested());
+        var result = await member.Hashing.HashKvAsync(revision, CallDeadline.Of(context).Remaining, context.CancellationToken);
         RpcErrors.ThrowIfError(result.Error);
         result.Response!.Header = member.CompleteHeader(result.Response.Header);
         return result.Response;

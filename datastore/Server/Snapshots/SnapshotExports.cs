@@ -4,17 +4,18 @@ using Grpc.Core;
 using Raft.Backup.Bolt;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
+using Raft.Server.Pacing;
 using Raft.Serving;
 
 namespace Raft.Server.Snapshots;
 
 /// <summary>Streams snapshots in etcd's format. Each export needs memory for sorting, so only a few run at a time.</summary>
-internal sealed class SnapshotExports(ReadScheduler reads, TimeProvider time) : IDisposable
+internal sealed class SnapshotExports(TimeProvider time) : IDisposable
 {
     private const int ExportsMax = 2;
 
     /// <summary>
-    /// The number of chunks to read at a time. Reading alternates with sending, so that a slow client does not occupy a thread.
+    /// The number of chunks to read at a time. Reading is only one such batch ahead of sending, so a slow client occupies no thread.
     /// </summary>
     private const int ChunksPerRead = 64;
 
@@ -24,7 +25,8 @@ internal sealed class SnapshotExports(ReadScheduler reads, TimeProvider time) : 
     private readonly SemaphoreSlim _slots = new(ExportsMax);
 
     public async Task SendAsync(
-        ConcurrentStore store, Func<SnapshotResponse, CancellationToken, Task> sendAsync, CancellationToken cancellationToken)
+        ConcurrentStore store, StorePace pace, Func<SnapshotResponse, CancellationToken, Task> sendAsync,
+        CancellationToken cancellationToken)
     {
         using var stalled = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stalled.Token);
@@ -35,22 +37,31 @@ internal sealed class SnapshotExports(ReadScheduler reads, TimeProvider time) : 
 
         try
         {
+            var job = pace.Begin(StorePace.Patience, cancellationToken);
             using var view = store.OpenView();
-            using var batches = EtcdSnapshotExport.ReadChunks(view, cancellationToken).Chunk(ChunksPerRead).GetEnumerator();
-            while (await reads.RunExpensiveAsync(batches.MoveNext, cancellationToken))
+            using var batches = EtcdSnapshotExport.ReadChunks(view, job.Yield).Chunk(ChunksPerRead).GetEnumerator();
+            for (var hasBatch = await job.RunAsync(batches.MoveNext); hasBatch;)
             {
-                foreach (var chunk in batches.Current)
-                {
-                    chunk.Header = new ResponseHeader { Revision = view.Revision };
-                    stalled.CancelAfter(StallTimeout);
-                    await sendAsync(chunk, ended.Token);
-                    stalled.CancelAfter(Timeout.InfiniteTimeSpan);
-                }
+                var batch = batches.Current;
+                var next = job.RunAsync(batches.MoveNext);
+                await Task.WhenAll(SendBatchAsync(batch, view.Revision), next);
+                hasBatch = await next;
             }
         }
         finally
         {
             _slots.Release();
+        }
+
+        async Task SendBatchAsync(SnapshotResponse[] batch, long revision)
+        {
+            foreach (var chunk in batch)
+            {
+                chunk.Header = new ResponseHeader { Revision = revision };
+                stalled.CancelAfter(StallTimeout);
+                await sendAsync(chunk, ended.Token);
+                stalled.CancelAfter(Timeout.InfiniteTimeSpan);
+            }
         }
     }
 

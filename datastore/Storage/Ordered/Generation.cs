@@ -135,9 +135,24 @@ internal sealed class Generation
     /// <exception cref="StoreException">The store cannot be read.</exception>
     public byte[]? Get(RocksSnapshot? snapshot, ReadOnlySpan<byte> key)
     {
+        using var found = Pin(snapshot, key, fillsCache: true);
+        if (!found.Exists)
+        {
+            return null;
+        }
+
+        var value = found.Span;
+        var copy = GC.AllocateUninitializedArray<byte>(value.Length);
+        value.CopyTo(copy);
+        return copy;
+    }
+
+    /// <summary>Like <see cref="Get"/>, but without a copy. Dispose of the result.</summary>
+    public PinnedValue Pin(RocksSnapshot? snapshot, ReadOnlySpan<byte> key, bool fillsCache)
+    {
         try
         {
-            return FindFamily(key) is { } family ? Database.Get(snapshot, family, key) : null;
+            return FindFamily(key) is { } family ? Database.Get(snapshot, family, key, fillsCache) : default;
         }
         catch (RocksException error)
         {

@@ -25,6 +25,13 @@ internal sealed class RocksView : IOrderedReader
         return _generation.Get(_snapshot, key);
     }
 
+    public bool TryCopy(ReadOnlySpan<byte> key, Span<byte> target, long rangeKeys)
+    {
+        ObjectDisposedException.ThrowIf(_disposed != 0, this);
+        using var value = _generation.Pin(_snapshot, key, RocksSettings.IsWorthCaching(target.Length, rangeKeys));
+        return value.Exists && value.Span.Length == target.Length && value.Span.TryCopyTo(target);
+    }
+
     public IOrderedCursor OpenCursor() => OpenCursor(end: null);
 
     public IOrderedCursor OpenCursor(byte[]? end) => Open(end, family: null);

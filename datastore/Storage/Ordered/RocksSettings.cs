@@ -14,6 +14,11 @@ internal sealed class RocksSettings : IDisposable
     private const int DeletionWindow = 500;
     private const int DeletionsMax = 400;
 
+    private const int ValueBlockBytes = 4 << 10;
+
+    /// <summary>Large values have their own cache, so that they cannot evict the keys.</summary>
+    private const int ValueCacheBytes = 32 << 20;
+
     private static readonly string[] Common =
     [
         "paranoid_checks=true",
@@ -40,11 +45,8 @@ internal sealed class RocksSettings : IDisposable
         "cache_index_and_filter_blocks=true;pin_l0_filter_and_index_blocks_in_cache=true",
     ];
 
-    /// <summary>
-    /// Only the operating system caches large values, so a list cannot evict the keys. Their indexes stay in memory, and take about 0.5% of
-    /// their size.
-    /// </summary>
-    private static readonly string[] ValueTables = ["block_size=4K", "no_block_cache=true", "index_block_restart_interval=8"];
+    /// <summary>The indexes of large values stay in memory, and take about 0.5% of their size.</summary>
+    private static readonly string[] ValueTables = [$"block_size={ValueBlockBytes}", "index_block_restart_interval=8"];
 
     /// <summary>
     /// Each large value is compressed by itself, so a lookup decompresses no other. The text that values share comes from a dictionary,
@@ -80,6 +82,7 @@ internal sealed class RocksSettings : IDisposable
             $"max_background_jobs={options.BackgroundThreads}",
             _shapes.Keys);
         NativeRocks.CompactOnDeletion(Keys, DeletionWindow, DeletionsMax);
+        SetCache(Values, ValueCacheBytes);
         Configure(
             Values,
             ValueTables,
@@ -104,6 +107,13 @@ internal sealed class RocksSettings : IDisposable
     public nint Values { get; } = NativeRocks.CreateOptions();
 
     public MergeBudget Budget { get; }
+
+    /// <summary>
+    /// Whether a list can find a value's block in the cache again: if it holds further values, or if the whole range fits. Otherwise,
+    /// caching costs time, and evicts the values of other clients.
+    /// </summary>
+    public static bool IsWorthCaching(int valueBytes, long rangeKeys) =>
+        valueBytes < ValueBlockBytes || valueBytes * rangeKeys < ValueCacheBytes;
 
     /// <summary>Sets the sizes of files, levels and merges. Small ones need little free space, but write more in total.</summary>
     /// <param name="fileBytes">The size of small files, or null for the usual sizes.</param>

@@ -201,6 +201,9 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_snapshot")]
     internal static partial void SetSnapshot(nint options, nint snapshot);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_fill_cache")]
+    internal static partial void SetFillCache(nint options, byte value);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_create_snapshot")]
     internal static partial nint CreateSnapshot(nint database);
 

@@ -174,28 +174,20 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <summary>Returns the sum of a numeric property over all families.</summary>
     public long Sum(string property) => _families.Sum(family => GetProperty(property, family));
 
-    /// <summary>Reads a key from a snapshot or from the latest state. Returns null if the key does not exist.</summary>
+    /// <summary>Reads a key from a snapshot or from the latest state. Dispose of the result.</summary>
     /// <exception cref="RocksException">A file is damaged or cannot be read.</exception>
-    public byte[]? Get(RocksSnapshot? snapshot, nint family, ReadOnlySpan<byte> key)
+    public PinnedValue Get(RocksSnapshot? snapshot, nint family, ReadOnlySpan<byte> key, bool fillsCache)
     {
+        var options = (fillsCache ? snapshot?.Options : snapshot?.UncachedOptions) ?? ReadOptions;
         nint pinned;
         var error = nint.Zero;
         fixed (byte* pointer = key)
         {
-            pinned = NativeRocks.Get(_handle, snapshot?.Options ?? ReadOptions, family, pointer, (nuint)key.Length, ref error);
+            pinned = NativeRocks.Get(_handle, options, family, pointer, (nuint)key.Length, ref error);
         }
 
         RocksException.ThrowIf(error);
-        if (pinned == 0)
-        {
-            return null;
-        }
-
-        var data = NativeRocks.PinnedValue(pinned, out var bytes);
-        var value = GC.AllocateUninitializedArray<byte>(checked((int)bytes));
-        new ReadOnlySpan<byte>(data, value.Length).CopyTo(value);
-        NativeRocks.Unpin(pinned);
-        return value;
+        return new(pinned);
     }
 
     /// <summary>
@@ -287,31 +279,5 @@ internal sealed unsafe class RocksDatabase : IDisposable
         // Without allow_write_stall, even a background flush blocks its caller until the flush can start without stalling writes.
         NativeRocks.SetAllowWriteStall(options, waits ? (byte)0 : (byte)1);
         return options;
-    }
-}
-
-/// <summary>An immutable view of the database. Dispose it before the database.</summary>
-internal sealed class RocksSnapshot : IDisposable
-{
-    private readonly nint _database;
-    private readonly nint _handle;
-
-    public RocksSnapshot(nint database)
-    {
-        _database = database;
-        _handle = NativeRocks.CreateSnapshot(database);
-        Options = NativeRocks.CreateReadOptions();
-        NativeRocks.SetSnapshot(Options, _handle);
-    }
-
-    public nint Handle => _handle;
-
-    /// <summary>Options for reads from this snapshot.</summary>
-    public nint Options { get; }
-
-    public void Dispose()
-    {
-        NativeRocks.DestroyReadOptions(Options);
-        NativeRocks.ReleaseSnapshot(_database, _handle);
     }
 }

@@ -99,7 +99,7 @@ internal sealed class BoltTarget : IFuzzTarget
     {
         using var view = store.OpenView();
         using var file = new MemoryStream();
-        foreach (var chunk in EtcdSnapshotExport.ReadChunks(view, CancellationToken.None))
+        foreach (var chunk in EtcdSnapshotExport.ReadChunks(view, static () => { }))
             chunk.Blob.WriteTo(file);
         return file.ToArray();
     }

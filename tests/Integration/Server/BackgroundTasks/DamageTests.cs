@@ -143,6 +143,22 @@ public sealed class DamageTests : IAsyncDisposable
         await Kv(member).PutAsync(new() { Key = Other });
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(60)]
+    public async Task A_list_that_meets_a_damaged_value_fails_so_that_its_client_retries_elsewhere(int intactKeys)
+    {
+        var member = await StartAsync(1);
+        for (var key = 0; key < intactKeys; key++)
+            await Kv(member).PutAsync(new() { Key = ByteString.CopyFromUtf8($"a/{key}"), Value = ByteString.CopyFrom(new byte[100_000]) });
+        await DamageAsync(member);
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(member.ClientUrl, new() { MaxReceiveMessageSize = null });
+
+        var list = new KV.KVClient(channel).RangeAsync(new() { Key = ByteString.CopyFromUtf8("a"), RangeEnd = Other });
+
+        await AssertFailsAsync(StatusCode.Unavailable, list.ResponseAsync);
+    }
+
     private static async Task AssertFailsAsync(StatusCode code, Task call)
     {
         var error = await Assert.ThrowsAsync<RpcException>(() => call);

@@ -131,7 +131,7 @@ public sealed class EtcdSnapshotTests : IAsyncDisposable
     private async Task ExportAsync(params string[] restoreFlags)
     {
         using var view = _store.OpenView();
-        foreach (var chunk in EtcdSnapshotExport.ReadChunks(view, Stop))
+        foreach (var chunk in EtcdSnapshotExport.ReadChunks(view, Stop.ThrowIfCancellationRequested))
             await File.AppendAllBytesAsync(Snapshot, chunk.Blob.Memory, Stop);
         await _etcd.RestoreAsync(Snapshot, restoreFlags);
         await _etcd.StartAsync();

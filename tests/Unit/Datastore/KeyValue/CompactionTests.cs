@@ -52,6 +52,26 @@ public sealed class CompactionTests
         Assert.Equal(("4", "39"), (_store.Get("a"), _store.Get("hot")));
     }
 
+    [Theory]
+    [InlineData(7)]
+    [InlineData(1_000)]
+    public void Compacting_a_large_delete_keeps_later_versions_and_tombstones(int stepSize)
+    {
+        for (var key = 0; key < 400; key++)
+            _store.Put($"m{key:000}", "old");
+        _store.Delete("m", "n");
+        _store.Put("m200", "deleted again");
+        _store.Put("m250x", "between");
+        var compacted = _store.Put("m300", "new").Header.Revision;
+        _store.Delete("m200", "m300");
+
+        _store.Compact(compacted);
+        _store.DeleteCompacted(stepSize);
+
+        Assert.Equal(["deleted again", "between", "new"], _store.Range("m", "n", compacted).Kvs.Select(pair => pair.Value.ToStringUtf8()));
+        Assert.Equal(2, CountOf((char)Layout.KeyLayout.Deleted));
+    }
+
     [Fact]
     public void A_compaction_step_deletes_at_most_the_given_number_of_changes()
     {

@@ -85,7 +85,7 @@ public sealed class QuotaTests : IDisposable
         Apply(Put("a/1", 1_000));
         Set(new() { Keys = 1, WriteRate = 5, Owner = "someone" });
         using var source = _store.OpenView();
-        using var file = new MemoryStream([.. EtcdSnapshotExport.ReadChunks(source, default).SelectMany(chunk => chunk.Blob)]);
+        using var file = new MemoryStream([.. EtcdSnapshotExport.ReadChunks(source, () => { }).SelectMany(chunk => chunk.Blob)]);
         using var restored = new InMemoryOrderedStore();
 
         EtcdSnapshotImport.Run(file, restored, default);

@@ -48,12 +48,47 @@ public sealed class HistoryCompactionTests
     {
         var member = StartCompaction(static options => options with { CompactionBatchSize = 1 });
         var compaction = member.Node.WaitForCompactionAsync();
-        RunUntilCompleted(member, Task.WhenAll(Enumerable.Range(0, Revisions).Select(i => member.Put("b", $"{i}"))));
+
+        // More writes would speed up the first compaction so much that it ends before the second one begins.
+        RunUntilCompleted(member, Task.WhenAll(Enumerable.Range(0, Revisions / 10).Select(i => member.Put("b", $"{i}"))));
         RunUntilCompleted(member, Compact(member));
         Assert.False(compaction.IsCompleted);
 
         RunUntilCompleted(member, compaction);
         Assert.InRange(member.Node.Store.CompactionProgress, Revisions + 1, member.Node.Store.CompactedRevision - 1);
+    }
+
+    [Fact]
+    public void A_write_does_not_wait_for_a_step_while_the_compaction_pauses()
+    {
+        var member = StartCompaction(static options => options with { CompactionBatchSize = 10 });
+        member.CompactionPauses = [];
+        member.Node.RunIteration();
+        var progress = member.Node.Store.CompactionProgress;
+
+        RunUntilCompleted(member, member.Put("b", "during"));
+        Assert.Equal(progress, member.Node.Store.CompactionProgress);
+
+        Assert.Single(member.CompactionPauses)();
+        member.Node.RunIteration();
+        Assert.Equal(progress + 10, member.Node.Store.CompactionProgress);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(200)]
+    public void Compaction_keeps_up_with_writes_even_if_its_pause_never_ends(int concurrentWrites)
+    {
+        const int WritesPerCompaction = 200;
+        var member = StartCompaction(static options => options with { CompactionBatchSize = 5 });
+        member.CompactionPauses = [];
+        for (var round = 0; round < 5; round++)
+        {
+            foreach (var writes in Enumerable.Range(0, WritesPerCompaction).Chunk(concurrentWrites))
+                RunUntilCompleted(member, Task.WhenAll(writes.Select(i => member.Put("b", $"{i}"))));
+            Assert.False(member.Node.Store.HasCompactionWork);
+            RunUntilCompleted(member, Compact(member));
+        }
     }
 
     private static Task<CommandResult> Compact(TestMember member) =>

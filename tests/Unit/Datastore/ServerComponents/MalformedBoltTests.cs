@@ -35,7 +35,7 @@ public sealed class MalformedBoltTests
             transaction.Apply(new() { Put = new() { Key = ByteString.CopyFromUtf8("a"), Value = ByteString.CopyFrom(new byte[1500]) } });
         store.Commit(transaction);
         using var view = store.OpenView();
-        var file = EtcdSnapshotExport.ReadChunks(view, CancellationToken.None).SelectMany(chunk => chunk.Blob).ToArray();
+        var file = EtcdSnapshotExport.ReadChunks(view, static () => { }).SelectMany(chunk => chunk.Blob).ToArray();
 
         file[(page * PageBytes) + offset] = value;
 

@@ -3,7 +3,7 @@
 using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;
 using Raft.InMemory;
-using Raft.Server.Admission;
+using Raft.Server.Pacing;
 using Raft.Server.Snapshots;
 using Raft.Serving;
 
@@ -16,8 +16,8 @@ public sealed class SnapshotExportsTests
     {
         var time = new FakeTimeProvider();
         using var store = new ConcurrentStore(new InMemoryOrderedStore());
-        var reads = new ReadScheduler(new ResponseBudget(time, bytesMax: 1 << 20), time);
-        using var exports = new SnapshotExports(reads, time);
+        var pace = new StorePace(() => default, processors: 2, time);
+        using var exports = new SnapshotExports(time);
         var stalled = Task.WhenAll(ExportAsync(Timeout.Infinite), ExportAsync(Timeout.Infinite));
 
         Assert.Equal(StatusCode.ResourceExhausted, (await Assert.ThrowsAsync<RpcException>(() => ExportAsync(0))).StatusCode);
@@ -28,6 +28,6 @@ public sealed class SnapshotExportsTests
         });
         await ExportAsync(0);
 
-        Task ExportAsync(int delayMs) => exports.SendAsync(store, (_, ended) => Task.Delay(delayMs, ended), CancellationToken.None);
+        Task ExportAsync(int delayMs) => exports.SendAsync(store, pace, (_, ended) => Task.Delay(delayMs, ended), CancellationToken.None);
     }
 }

@@ -39,7 +39,10 @@ public sealed class ValueFamilyTests : IDisposable
         await Task.WhenAll(compacting, writing);
 
         using var durable = RocksDatabase.Open(_folder.Sub("s"), settings.Keys, settings.Values, isReadOnly: true);
-        Assert.Equal(durable.Get(null, durable.DefaultFamily, "key"u8), durable.Get(null, durable.ValueFamily!.Value, "key"u8));
+        using var first = durable.Get(null, durable.DefaultFamily, "key"u8, fillsCache: true);
+        using var second = durable.Get(null, durable.ValueFamily!.Value, "key"u8, fillsCache: true);
+        Assert.Equal(first.Exists, second.Exists);
+        Assert.Equal(first.Span, second.Span);
     }
 
     /// <summary>

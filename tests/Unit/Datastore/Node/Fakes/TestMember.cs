@@ -51,11 +51,21 @@ internal sealed class TestMember : IPeers, IForwarder
     public IReadOnlyDictionary<MemberId, IReadOnlyList<string>> Peers { get; private set; } =
         new Dictionary<MemberId, IReadOnlyList<string>>();
 
+    /// <summary>If set, a history compaction pauses after each step, until the test runs the action.</summary>
+    public Queue<Action>? CompactionPauses { get; set; }
+
     public void Start(RecoveredLog? log = null) => _node = new Node(
         _options,
         new NodePorts(Log, State, this, this, _ => WakeUps++, RunInBackground, error => Failure = error)
         {
             IsDamage = error => error == MemoryState.Damage,
+            PauseCompaction = (_, resume) =>
+            {
+                if (CompactionPauses is null)
+                    resume();
+                else
+                    CompactionPauses.Enqueue(resume);
+            },
             Removed = () => HasReportedRemoval = true,
         },
         log ?? new RecoveredLog(default, EntryId.Zero, []));

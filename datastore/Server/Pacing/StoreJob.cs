@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Server.Pacing;
+
+/// <summary>Work on the whole store that keeps to the <see cref="StorePace"/>. Not thread-safe.</summary>
+/// <param name="pay">Returns the pause after a slice of work.</param>
+internal sealed class StoreJob(Func<TimeSpan, TimeSpan> pay, TimeSpan patience, TimeProvider time, CancellationToken cancellation)
+{
+    /// <summary>The rate at which sent files count as work. It includes the receiver, which may run on the same machine.</summary>
+    private const double SentBytesPerSecond = 80 << 20;
+
+    private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(5);
+
+    private readonly long _started = time.GetTimestamp();
+    private TimeSpan _sliceStart;
+    private TimeSpan _resumeAt;
+    private long _unpaidBytes;
+
+    private TimeSpan Age => time.GetElapsedTime(_started);
+
+    private TimeSpan Pause => _resumeAt - Age is { Ticks: > 0 } pause ? pause : TimeSpan.Zero;
+
+    /// <summary>Runs work on its own thread. Long work calls <see cref="Yield"/>. The time between two runs counts as a pause.</summary>
+    public async Task<T> RunAsync<T>(Func<T> work)
+    {
+        await Task.Delay(Pause, time, cancellation);
+        return await Task.Factory.StartNew(
+            () =>
+            {
+                _sliceStart = Age;
+                var result = work();
+                Pay(Age - _sliceStart);
+                return result;
+            },
+            cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    }
+
+    /// <summary>Blocks for the pause that is due at the end of a slice. It is cheap enough to be called for each record.</summary>
+    /// <exception cref="OperationCanceledException">The job has been canceled.</exception>
+    public void Yield()
+    {
+        if (Age - _sliceStart is var work && work >= Slice)
+        {
+            Pay(work);
+            cancellation.WaitHandle.WaitOne(Pause);
+            _sliceStart = Age;
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+    }
+
+    public Task YieldAfterSendingAsync(int bytes)
+    {
+        _unpaidBytes += bytes;
+        if (TimeSpan.FromSeconds(_unpaidBytes / SentBytesPerSecond) is var work && work >= Slice)
+        {
+            Pay(work);
+            _unpaidBytes = 0;
+        }
+
+        return Task.Delay(Pause, time, cancellation);
+    }
+
+    private void Pay(TimeSpan work) => _resumeAt = Age < patience ? Age + pay(work) : TimeSpan.Zero;
+}

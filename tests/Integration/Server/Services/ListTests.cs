@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Net.Client;
+using Raft.Protocol.Etcd;
+using Raft.Server.Tests.Admission;
+using static Raft.Server.Tests.Admission.BulkClient;
+
+namespace Raft.Server.Tests.Services;
+
+public sealed class ListTests
+{
+    [Fact]
+    public async Task Concurrent_lists_are_exact_beside_writes_and_abandoned_lists()
+    {
+        var stop = TestContext.Current.CancellationToken;
+        await using var cluster = await LocalCluster.StartAsync(size: 1);
+        using var channel = GrpcChannel.ForAddress(cluster.Members[0].ClientUrl, new() { MaxReceiveMessageSize = null });
+        var client = new BulkClient(channel);
+        await client.FillAsync("a/", keys: 700, valueBytes: 11_000);
+        await client.FillAsync("b/", keys: 3_000, valueBytes: 100);
+        var revision = await client.FillAsync("c/", keys: 3, valueBytes: 1_000_000);
+        var request = new RangeRequest { Key = Bytes("a"), RangeEnd = Bytes("d"), Revision = revision };
+        var txn = await client.Kv.TxnAsync(new() { Success = { new RequestOp { RequestRange = request } } }, cancellationToken: stop);
+        var expected = txn.Responses[0].ResponseRange.Kvs;
+        Assert.Equal(3_703, expected.Count);
+        Assert.True(expected.Equals((await client.Kv.RangeAsync(request, cancellationToken: stop)).Kvs));
+
+        await Parallel.ForAsync(0, 12, new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = stop }, async (_, token) =>
+        {
+            using (var abandoned = client.Kv.RangeAsync(request, cancellationToken: token))
+                await abandoned.ResponseHeadersAsync;
+            await client.FillAsync("a/", keys: 50, valueBytes: 600);
+            Assert.True(expected.Equals((await client.Kv.RangeAsync(request, cancellationToken: token)).Kvs));
+        });
+    }
+}
