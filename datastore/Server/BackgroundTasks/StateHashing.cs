@@ -19,9 +19,6 @@ internal sealed class StateHashing(Node.Node node, StoreDamage damage, StorePace
 {
     private const int RequestsMax = 4;
 
-    /// <summary>By default, etcdctl waits for 5 s.</summary>
-    private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(10);
-
     private readonly SemaphoreSlim _checks = new(1);
     private readonly SemaphoreSlim _requests = new(RequestsMax);
 
@@ -57,9 +54,9 @@ internal sealed class StateHashing(Node.Node node, StoreDamage damage, StorePace
         _checks, isThrottled ? StorePace.Patience : TimeSpan.Zero,
         read => view.HashBetween(range.CompactedRevision, range.Revision, read).HashKv, cancellation);
 
-    /// <summary>Computes a hash for a client. It yields for less than half of its timeout, and never within a short one.</summary>
+    /// <summary>Computes a hash for a client.</summary>
     public Task<StoreResult<HashKVResponse>> HashKvAsync(long revision, TimeSpan? timeout, CancellationToken cancellation) => RunAsync(
-        _requests, (timeout - ShortTimeout) / 2 is { } patience && patience < StorePace.Patience ? patience : StorePace.Patience,
+        _requests, StorePace.GetPatience(timeout),
         read =>
         {
             using var view = node.Store.OpenView();

@@ -23,6 +23,9 @@ internal sealed class StorePace(Func<(long Requests, bool IsUnderLoad)> getLoad,
 
     private const int BusyRequestsPerSecond = 500;
 
+    /// <summary>By default, etcdctl waits for 5 s.</summary>
+    private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Keeps a single slow read from stalling all jobs.</summary>
@@ -38,6 +41,10 @@ internal sealed class StorePace(Func<(long Requests, bool IsUnderLoad)> getLoad,
     private TimeSpan _paidUntil;
     private (TimeSpan Start, long Requests) _window;
     private double _requestsPerSecond;
+
+    /// <summary>A client's job yields for less than half of its timeout, and not at all within a short one.</summary>
+    public static TimeSpan GetPatience(TimeSpan? timeout) =>
+        timeout is { } limit ? Min(Max(limit - ShortTimeout, TimeSpan.Zero) / 2, Patience) : Patience;
 
     /// <param name="patience">How long the job yields to clients.</param>
     public StoreJob Begin(TimeSpan patience, CancellationToken cancellation) => new(Pay, patience, time, cancellation);

@@ -103,7 +103,9 @@ internal sealed class KvService(
             RequireServing(member, request.Serializable);
             call.Enter(CallPhase.Reading);
             var identity = await callers.AuthenticateAsync(member, context);
-            if (isFastPath && RequestShape.IsList(request))
+
+            // A damaged member reads before it sends. Otherwise, each retry of a failing list would transfer a whole response.
+            if (isFastPath && RequestShape.IsList(request) && !member.Store.Damage.IsFound)
             {
                 var list = new ListTransfer();
                 context.Features.Set(list);

@@ -11,6 +11,7 @@ using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
+using Raft.Server.Pacing;
 using Raft.Server.Rpc;
 using Raft.Server.Snapshots;
 using Raft.Storage;
@@ -149,7 +150,8 @@ internal sealed class MaintenanceService(
         try
         {
             await exports.SendAsync(
-                member.Node.Store, member.Pace,
+                member.Node.Store,
+                member.Pace.Begin(StorePace.GetPatience(CallDeadline.Of(context).Remaining), context.CancellationToken),
                 (chunk, ended) =>
                 {
                     (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), ProductVersion.EtcdCluster);

@@ -25,7 +25,7 @@ internal sealed class SnapshotExports(TimeProvider time) : IDisposable
     private readonly SemaphoreSlim _slots = new(ExportsMax);
 
     public async Task SendAsync(
-        ConcurrentStore store, StorePace pace, Func<SnapshotResponse, CancellationToken, Task> sendAsync,
+        ConcurrentStore store, StoreJob job, Func<SnapshotResponse, CancellationToken, Task> sendAsync,
         CancellationToken cancellationToken)
     {
         using var stalled = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
@@ -37,7 +37,6 @@ internal sealed class SnapshotExports(TimeProvider time) : IDisposable
 
         try
         {
-            var job = pace.Begin(StorePace.Patience, cancellationToken);
             using var view = store.OpenView();
             using var batches = EtcdSnapshotExport.ReadChunks(view, job.Yield).Chunk(ChunksPerRead).GetEnumerator();
             for (var hasBatch = await job.RunAsync(batches.MoveNext); hasBatch;)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -132,24 +133,25 @@ public sealed class LimitsTests
     }
 
     [Fact]
-    public async Task Hash_requests_count_as_expensive_reads()
+    public async Task Hash_requests_wait_while_four_are_running()
     {
         await using var server = await InProcessServer.StartAsync();
         using var channel = GrpcChannel.ForAddress(server.ClientUrl);
         var maintenance = new Maintenance.MaintenanceClient(channel);
         await maintenance.HashKVAsync(new(), cancellationToken: Stop);
-        var reads = server.Application.Services.GetRequiredService<ReadScheduler>();
-        using var release = new ManualResetEventSlim();
-        var running = Task.WhenAll(Enumerable.Range(0, ExpensiveReadLimiter.ReadsMax)
-            .Select(_ => reads.RunExpensiveAsync(() => release.Wait(TimeSpan.FromMinutes(1), Stop), Stop)));
+        var places = GetPlaces(server.Application.Services.GetRequiredService<Server.Lifecycle.MemberHost>().Require().Hashing);
+        for (var taken = 0; taken < 4; taken++)
+            Assert.True(await places.WaitAsync(TimeSpan.Zero, Stop));
 
         var hash = maintenance.HashAsync(new(), cancellationToken: Stop).ResponseAsync;
         var hashKv = maintenance.HashKVAsync(new(), cancellationToken: Stop).ResponseAsync;
         await Assert.ThrowsAsync<TimeoutException>(() => Task.WhenAny(hash, hashKv).WaitAsync(TimeSpan.FromMilliseconds(200), Stop));
 
-        release.Set();
-        await running;
+        places.Release();
         Assert.Equal((await hash).Hash, (await hashKv).Hash);
+
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_requests")]
+        static extern ref SemaphoreSlim GetPlaces(Server.BackgroundTasks.StateHashing hashing);
     }
 
     [Fact]

@@ -153,10 +153,13 @@ public sealed class DamageTests : IAsyncDisposable
             await Kv(member).PutAsync(new() { Key = ByteString.CopyFromUtf8($"a/{key}"), Value = ByteString.CopyFrom(new byte[100_000]) });
         await DamageAsync(member);
         using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(member.ClientUrl, new() { MaxReceiveMessageSize = null });
+        var request = new RangeRequest { Key = ByteString.CopyFromUtf8("a"), RangeEnd = Other };
 
-        var list = new KV.KVClient(channel).RangeAsync(new() { Key = ByteString.CopyFromUtf8("a"), RangeEnd = Other });
+        await AssertFailsAsync(StatusCode.Unavailable, new KV.KVClient(channel).RangeAsync(request).ResponseAsync);
 
-        await AssertFailsAsync(StatusCode.Unavailable, list.ResponseAsync);
+        // A retry gets the error without a message, which would exceed this client's limit.
+        using var small = Grpc.Net.Client.GrpcChannel.ForAddress(member.ClientUrl, new() { MaxReceiveMessageSize = 1 });
+        await AssertFailsAsync(StatusCode.Unavailable, new KV.KVClient(small).RangeAsync(request).ResponseAsync);
     }
 
     private static async Task AssertFailsAsync(StatusCode code, Task call)

@@ -28,6 +28,7 @@ public sealed class SnapshotExportsTests
         });
         await ExportAsync(0);
 
-        Task ExportAsync(int delayMs) => exports.SendAsync(store, pace, (_, ended) => Task.Delay(delayMs, ended), CancellationToken.None);
+        Task ExportAsync(int delayMs) => exports.SendAsync(
+            store, pace.Begin(StorePace.Patience, CancellationToken.None), (_, ended) => Task.Delay(delayMs, ended), CancellationToken.None);
     }
 }

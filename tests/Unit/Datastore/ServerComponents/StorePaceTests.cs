@@ -65,6 +65,16 @@ public sealed class StorePaceTests
         Assert.Equal(0.5, shares[1], tolerance: 0.01);
     }
 
+    [Theory]
+    [InlineData(5, 1)]
+    [InlineData(20, 0.75)]
+    [InlineData(600, 0.5)]
+    public void A_job_stops_pausing_long_before_its_timeout(int timeoutSeconds, double share)
+    {
+        var job = CreatePace(5_000).Begin(StorePace.GetPatience(TimeSpan.FromSeconds(timeoutSeconds)), CancellationToken.None);
+        Assert.Equal(share, Run(job)[0], tolerance: 0.01);
+    }
+
     [Fact]
     public void A_stalled_read_delays_the_jobs_for_at_most_a_second()
     {
