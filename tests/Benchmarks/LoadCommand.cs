@@ -55,6 +55,7 @@ internal sealed class LoadCommand
             Part.Large => new LargePart(plan, stop).RunAsync(),
             Part.Pause => new PausePart(plan, stop).RunAsync(),
             Part.Store => new StorePart(plan, GetPath(options, _tool), options.GetValue(_only)?.Split(','), stop).RunAsync(),
+            Part.Lists => new ListsPart(plan, GetPath(options, _apiServer), stop).RunAsync(),
             Part.Growth => new GrowthPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.Tenants => new TenantsPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.ControlPlane => new ControlPlanePart(
@@ -70,9 +71,9 @@ internal sealed class LoadCommand
         if (options.GetValue(_report)?.FullName is { } file)
         {
             var previous = File.Exists(file) ? await File.ReadAllTextAsync(file, stop) : "";
-            await File.WriteAllTextAsync(file, ReportPage.Update(previous, part, report, setup), stop);
-            if (report.Plot is not null)
-                await File.WriteAllTextAsync(Path.ChangeExtension(file, ".svg"), report.Plot, stop);
+            var page = ReportPage.Update(previous, part, report, setup);
+            await File.WriteAllTextAsync(file, page, stop);
+            await File.WriteAllTextAsync(Path.ChangeExtension(file, ".svg"), ReportPage.DrawChart(page), stop);
         }
 
         return report.HasFailures ? 1 : 0;
@@ -85,8 +86,8 @@ internal sealed class LoadCommand
         {
             Part.Workloads when options.GetValue(_newerEtcd) is null => [ServerKind.Raft, ServerKind.Etcd, ServerKind.Ceiling],
             Part.Workloads => [ServerKind.Raft, ServerKind.Etcd, ServerKind.NewerEtcd, ServerKind.Ceiling],
-            Part.Store or Part.Growth or Part.Tenants or Part.ControlPlane or Part.Migration => [ServerKind.Raft, ServerKind.Etcd],
-            _ => [ServerKind.Raft],
+            Part.Endurance or Part.Disk or Part.Large or Part.Pause => [ServerKind.Raft],
+            _ => [ServerKind.Raft, ServerKind.Etcd],
         };
         if (options.GetValue(_baseline) is not null)
             servers.Insert(1, ServerKind.Baseline);
@@ -99,6 +100,7 @@ internal sealed class LoadCommand
             {
                 Part.Large when !isQuick => LargePart.DefaultKeys,
                 Part.Store => StorePart.DefaultKeys,
+                Part.Lists => ListsPart.DefaultKeys,
                 Part.Growth or Part.Tenants when !isQuick => GrowthPart.DefaultKeys,
                 Part.ControlPlane or Part.Migration => ControlPlanePart.DefaultKeys / (isQuick ? 10 : 1),
                 Part.Endurance => EndurancePart.DefaultKeys / (isQuick ? 100 : 1),

@@ -6,6 +6,7 @@ namespace Raft.Benchmarks;
 internal enum Part
 {
     Store,
+    Lists,
     Growth,
     Tenants,
     ControlPlane,

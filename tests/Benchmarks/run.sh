@@ -7,6 +7,7 @@
 #   run.sh --part large        measures the memory usage and the restart time with 10 million keys
 #   run.sh --part pause        measures the longest pause of writes under full load for 10 minutes
 #   run.sh --part store        compares this server and etcd with large values, in about 12 minutes; another name is tool
+#   run.sh --part lists        compares lists of 40,000 pods, in about 5 minutes
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
 #   run.sh --part tenants      measures how a busy user delays a quiet one, in about 6 minutes
 #   run.sh --part control-plane  compares stores of 3 and 10 GB under 250 puts of 11 KB per second; this takes about an hour
@@ -83,7 +84,7 @@ options=()
 if [[ $* =~ --part[\ =]tool ]]; then set -- "${@/%tool/store}"; fi
 if [[ $* =~ ^(--part[\ =][a-z-]+)?$ ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
 if [[ $* =~ --part[\ =]store ]]; then options+=(--tool "$("$project/etcd-benchmark.sh")"); fi
-if [[ $* =~ --part[\ =](control-plane|endurance|migration) ]]; then options+=(--api-server "$(find_api_server)"); fi
+if [[ $* =~ --part[\ =](lists|control-plane|endurance|migration) ]]; then options+=(--api-server "$(find_api_server)"); fi
 if [[ $* =~ --part[\ =](endurance|migration) ]]; then
   publish_agent
   options+=(--agent "$agent")

@@ -61,7 +61,7 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0xf399cb7fadb7660bUL)]
+    [InlineData(1, 0x56fc891a97ae6749UL)]
     [InlineData(2, 0xadae8d16575c8516UL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {

@@ -27,8 +27,8 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
     private const string LongAbsence = "a follower returns after 2 min";
     private const string NewMember = "a new member";
 
-    private readonly List<(string Server, string Title, double Value)> _results = [];
-    private readonly List<(string Server, string Title, double Value)> _apiResults = [];
+    private readonly ServerFigures _results = new();
+    private readonly ServerFigures _apiResults = new();
 
     private TimeSpan SteadyTime => TimeSpan.FromSeconds(plan.Seconds ?? 20);
 
@@ -38,20 +38,20 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
         var largePods = (int)(plan.Keys * LargeFactor);
         foreach (var kind in plan.Alternate(defaultRounds: 3).Where(_ => IsSelected("rounds")))
             await RunRoundAsync(kind, kind.Name, samples, plan.Keys);
-        foreach (var kind in plan.Servers.Where(kind => kind.Name == ServerKind.Raft && IsSelected("large")))
-            await RunRoundAsync(kind, Large, samples, largePods);
+        foreach (var kind in plan.Servers.Where(kind => !kind.IsEtcd && IsSelected("large")))
+            await RunRoundAsync(kind, $"{kind.Name}, larger", samples, largePods);
         foreach (var kind in plan.Servers.Where(kind => kind.Name != ServerKind.Baseline && IsSelected("api")))
         {
             await using var cluster = new MeasuredCluster(kind.ForLargeStore(), plan.Data);
             await cluster.StartAsync();
-            await ApiServerRound.RunAsync(cluster, samples, apiServer, SteadyTime, Recorder(_apiResults, kind.Name), stop);
+            await ApiServerRound.RunAsync(cluster, samples, apiServer, SteadyTime, _apiResults.RecorderOf(kind.Name), stop);
         }
 
         var (small, large) = (plan.Keys * samples.AverageBytes / 1e9, largePods * samples.AverageBytes / 1e9);
         var larger = IsSelected("large") ? FormattableString.Invariant($" The larger one has {largePods:N0} ({large:0.#} GB).") : "";
-        var baseline = plan.Servers.Any(kind => kind.Name == ServerKind.Baseline) ? " A baseline runs only in the steady state." : "";
+        var baseline = plan.Servers.Any(kind => kind.Name == ServerKind.Baseline) ? " A baseline stops after the list." : "";
         var text = string.Create(CultureInfo.InvariantCulture, $"""
-            {Format(_results)}
+            {_results.FormatSpreads()}
 
             The store has {plan.Keys:N0} pods ({small:0.#} GB).{larger} A figure without a range is from one round.
             They are copies of {PodSamples.Count:N0} generated pods of {PodManifest.Applications} applications, as kube-apiserver has stored
@@ -65,29 +65,17 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
             One run through a real kube-apiserver, with {ApiServerRound.Pods:N0} pods and {ApiServerRound.UpdatesPerSecond} updates
             per second:
 
-            {Format(_apiResults)}
+            {_apiResults.FormatSpreads()}
             """);
-        return new([.. GetTargets()], text, HasFailures: false);
+        return new([.. GetTargets()], text, HasFailures: false)
+        {
+            Headlines =
+            [
+                Headline.Of("store on disk per GB of pods (GB)", server => Of(server, StoreSize)),
+                Headline.Of($"add a member with {small:0.#} GB of pods (s)", server => Of(server, $"{NewMember}: {Duration}")),
+            ],
+        };
     }
-
-    private static string Format(List<(string Server, string Title, double Value)> results)
-    {
-        var servers = results.Select(static result => result.Server).Distinct().ToList();
-        var rows =
-            from title in results.Select(static result => result.Title).Distinct()
-            let cells = servers.Select(server => Of(results, server, title).FormatSpread(Series.AnyMagnitude).Replace("Infinity", "∞"))
-            select (string[])[title, .. cells];
-        return Markdown.Table(["measurement", .. servers], rows);
-    }
-
-    private static Series Of(List<(string Server, string Title, double Value)> results, string server, string title) =>
-        new(results.Where(result => (result.Server, result.Title) == (server, title)).Select(static result => result.Value));
-
-    private static Action<string, double> Recorder(List<(string, string, double)> results, string server) => (title, value) =>
-    {
-        results.Add((server, title, value));
-        Console.Error.WriteLine($"{server,-12} {value,10:N2}  {title}");
-    };
 
     private async Task RunRoundAsync(ServerKind kind, string column, PodSamples samples, int pods)
     {
@@ -96,7 +84,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
         var leader = await cluster.GetLeaderAsync();
         using var client = new StoreClient(leader, stop);
         await using var load = new PodLoad(client, samples, pods, stop);
-        var record = Recorder(_results, column);
+        var record = _results.RecorderOf(column);
         record($"writing all pods: {Duration}", await cluster.MeasureAsync(1, async _ =>
         {
             await load.FillAsync();
@@ -115,7 +103,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
             ("absence", () => column == Large ? round.ReturnAsync(LongAbsence, TimeSpan.FromMinutes(2)) : Task.CompletedTask),
             ("new", () => round.ReplaceAsync(NewMember)),
         ];
-        foreach (var (_, run) in rows.Take(kind.Name == ServerKind.Baseline ? 1 : rows.Length).Where(row => IsSelected(row.Name)))
+        foreach (var (_, run) in rows.Take(kind.Name == ServerKind.Baseline ? 3 : rows.Length).Where(row => IsSelected(row.Name)))
             await run();
         round.RecordMemory();
     }
@@ -148,11 +136,11 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
 
     private bool IsSelected(string name) => only?.Contains(name) ?? true;
 
-    private TargetRow AtMost(double limit, string title) => TargetRow.AtMost(limit, title, Of(Large, title), "0.##");
+    private TargetRow AtMost(double limit, string title) => TargetRow.AtMost(limit, title, Of(Large, title));
 
     private TargetRow Compare(double limit, string title, string server, string other) => TargetRow.AtMost(
         limit, $"{title}, {server} / {other}",
         new(Of(server, title).Median / Of(other, title).Median is { } ratio ? [ratio] : []));
 
-    private Series Of(string server, string title) => Of(_results, server, title);
+    private Series Of(string server, string title) => _results.Of(server, title);
 }

@@ -54,6 +54,6 @@ internal sealed class DiskPart(BenchmarkPlan plan, CancellationToken stop)
 
         var writes = (await running).Count;
         var perWrite = (disk.WrittenBytes - writtenBefore) / 1024.0 / writes / cluster.Members.Count ?? double.NaN;
-        return [kind.Name, $"{writes:N0}", $"{perWrite:N1}", .. sizes.Select(static bytes => $"{bytes >> 20:N0}")];
+        return [kind.Name, Figure.Format(writes), Figure.Format(perWrite), .. sizes.Select(static bytes => Figure.Format(bytes >> 20))];
     }
 }

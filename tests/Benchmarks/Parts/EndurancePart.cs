@@ -97,7 +97,7 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
         await TimeAsync("`HashKV` on all members at once", async () =>
             hashes = await Task.WhenAll(cluster.Members.Select(member => HashAsync(member, backup.Revision))));
         Add("anonymous memory of a member", $"{cluster.AnonymousBytes >> 20} MiB");
-        Add("acknowledged writes", $"{writes.Count:N0}");
+        Add("acknowledged writes", $"{Figure.Format(writes.Count)}");
         Check("of which members lack", (await Task.WhenAll(cluster.Members.Select(member => writes.CountLostAsync(member)))).Sum());
         Check("hashes that differ", hashes.Distinct().Count() - 1);
         return (backup, hashes[0], writes);
@@ -123,7 +123,7 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
     {
         var started = Stopwatch.GetTimestamp();
         await run();
-        Add(step, $"{Stopwatch.GetElapsedTime(started).TotalSeconds:N0} s");
+        Add(step, $"{Figure.Format(Stopwatch.GetElapsedTime(started).TotalSeconds)} s");
     }
 
     private void Check(string step, int faults)

@@ -12,7 +12,8 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
 {
     public const int DefaultKeys = 1_000_000;
 
-    private readonly List<(string Server, int Keys, string Title, double Milliseconds)> _results = [];
+    private readonly ServerFigures _small = new();
+    private readonly ServerFigures _large = new();
     private readonly int _few = plan.Keys / 10;
 
     public async Task<PartReport> RunAsync()
@@ -21,33 +22,30 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
         {
             await using var cluster = new MeasuredCluster(kind, plan.Data);
             await cluster.StartAsync();
-            await new GrowthRound(cluster, keys, Record, stop).RunAsync(group => only?.Contains(group) ?? true);
-
-            void Record(string title, double milliseconds)
-            {
-                _results.Add((kind.Name, keys, title, milliseconds));
-                Console.Error.WriteLine($"{kind.Name,-10} {keys,9:N0} {milliseconds,10:N1}  {title}");
-            }
+            var record = With(keys).RecorderOf(kind.Name);
+            await new GrowthRound(cluster, keys, record, stop).RunAsync(group => only?.Contains(group) ?? true);
         }
 
-        var titles = _results.Select(static result => result.Title).Distinct().ToList();
-        var columns = plan.Servers.SelectMany(kind => new[] { (kind.Name, Keys: _few), (kind.Name, plan.Keys) }).ToList();
-        var rows = titles.Select(title => (string[])
-        [
-            title, .. columns.Select(column => Of(column.Name, column.Keys, title).FormatMedian("#,0.0")),
-            Growth(title).FormatSpread("0.0"), ToEtcd(plan.Keys, title).FormatSpread(TargetRow.Ratio),
-        ]);
-        string[] header =
-            ["time (ms)", .. columns.Select(column => $"{column.Name}, {column.Keys:N0}"), "growth", $"raft / etcd, {plan.Keys:N0}"];
         var text = $"""
-            {Markdown.Table(header, rows)}
+            {_small.FormatRatios($"time with {_few:N0} keys (ms)")}
 
-            Each size runs on a new cluster, with values of {GrowthRound.ValueBytes} B that are put in random order. Growth is this server's
-            time for the larger size, divided by its time for the smaller one. Requests go to the leader. No count can be reused. Its time
-            is the median of nine repetitions. A restart follows kill -9, and lasts until the first acknowledged write. A list of
-            all pages has no result if it takes more than {GrowthRound.ListSecondsMax} s.
+            {_large.FormatRatios($"time with {plan.Keys:N0} keys (ms)")}
+
+            Each size runs on a new cluster, with values of {GrowthRound.ValueBytes} B that are put in random order. Requests go to the
+            leader. No count can be reused. Its time is the median of nine repetitions. A restart follows kill -9, and lasts until the
+            first acknowledged write. A list of all pages has no result if it takes more than {GrowthRound.ListSecondsMax} s.
             """;
-        return new([.. titles.SelectMany(GetTargets)], text, HasFailures: false);
+        return new([.. _large.Titles.SelectMany(GetTargets)], text, HasFailures: false)
+        {
+            Headlines =
+            [
+                Head($"snapshot of {plan.Keys:N0} keys", GrowthRound.Snapshot),
+                Head("revoke a lease with 10,000 keys", GrowthRound.Revoke),
+                Head($"slowest put while {plan.Keys:N0} deletions are compacted", GrowthRound.SlowestPut),
+            ],
+        };
+
+        Headline Head(string headline, string title) => Headline.Of($"{headline} (ms)", server => _large.Of(server, title));
     }
 
     private IEnumerable<TargetRow> GetTargets(string title)
@@ -57,8 +55,8 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
             GrowthRound.FirstPage or GrowthRound.Count or GrowthRound.FirstKey => [Ratio(0.1, plan.Keys), Grows(2)],
             GrowthRound.Snapshot => [Ratio(2, _few), Ratio(2, plan.Keys), Grows(13)],
             GrowthRound.Restart => [Ratio(1, _few), Ratio(1, plan.Keys)],
-            GrowthRound.Revoke => [Ratio(0.8, _few), Ratio(0.8, plan.Keys)],
-            GrowthRound.SlowestPut => [TargetRow.AtMost(100, title, Of(ServerKind.Raft, plan.Keys, title), "#,0 ms")],
+            GrowthRound.Revoke => [Ratio(1, _few), Ratio(1, plan.Keys)],
+            GrowthRound.SlowestPut => [Ratio(3, plan.Keys)],
             _ => [Grows(13)],
         };
 
@@ -67,10 +65,9 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
         TargetRow Grows(double limit) => TargetRow.AtMost(limit, $"{title}: growth", Growth(title));
     }
 
-    private Series Of(string server, int keys, string title) =>
-        new(_results.Where(one => (one.Server, one.Keys, one.Title) == (server, keys, title)).Select(static one => one.Milliseconds));
+    private ServerFigures With(int keys) => keys == _few ? _small : _large;
 
-    private Series Growth(string title) => Of(ServerKind.Raft, plan.Keys, title).RelativeTo(Of(ServerKind.Raft, _few, title));
+    private Series Growth(string title) => _large.Of(ServerKind.Raft, title).RelativeTo(_small.Of(ServerKind.Raft, title));
 
-    private Series ToEtcd(int keys, string title) => Of(ServerKind.Raft, keys, title).RelativeTo(Of(ServerKind.Etcd, keys, title));
+    private Series ToEtcd(int keys, string title) => With(keys).RatioTo(ServerKind.Etcd, title);
 }

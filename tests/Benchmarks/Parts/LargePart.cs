@@ -25,8 +25,8 @@ internal sealed class LargePart(BenchmarkPlan plan, CancellationToken stop)
         var restart = _results.Milliseconds(ServerKind.Raft, Moment.RestartWithData);
         TargetRow[] targets =
         [
-            TargetRow.AtMost(2000, $"{plan.Keys:N0} keys: restart after kill -9", restart, "#,0 ms"),
-            TargetRow.AtMost(300, $"{plan.Keys:N0} keys: resident memory, maximum of all rounds", memory, "0 MiB"),
+            TargetRow.AtMost(2000, $"{plan.Keys:N0} keys: restart after kill -9", restart, "ms"),
+            TargetRow.AtMost(300, $"{plan.Keys:N0} keys: resident memory, maximum of all rounds", memory, "MiB"),
         ];
         string[] header =
             ["server", "load time (ms)", "peak memory during load (MiB)", "requests/s", "resident memory (MiB)", "restart time (ms)"];
@@ -54,10 +54,10 @@ internal sealed class LargePart(BenchmarkPlan plan, CancellationToken stop)
 
         return
         [
-            kind.Name, _results.Milliseconds(kind.Name, Moment.Fill).FormatMedian("N0"), $"{peakBytes >> 20}",
-            _results.Of(kind.Name, _load.Name, static one => one.PerSecond).FormatSpread("N0"),
-            _results.Of(kind.Name, _load.Name, static one => one.ResidentMiB).FormatSpread("N0"),
-            _results.Milliseconds(kind.Name, Moment.RestartWithData).FormatSpread("N0"),
+            kind.Name, _results.Milliseconds(kind.Name, Moment.Fill).FormatMedian(), $"{peakBytes >> 20}",
+            _results.Of(kind.Name, _load.Name, static one => one.PerSecond).FormatSpread(),
+            _results.Of(kind.Name, _load.Name, static one => one.ResidentMiB).FormatSpread(),
+            _results.Milliseconds(kind.Name, Moment.RestartWithData).FormatSpread(),
         ];
     }
 }

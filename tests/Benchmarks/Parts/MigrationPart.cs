@@ -53,7 +53,7 @@ internal sealed class MigrationPart(BenchmarkPlan plan, string apiServer, string
         using var frozen = new StoreClient(etcd.Members[0], stop);
         Record(Differences, await CountDifferencesAsync(frozen, target, (await ReadAsync(target)).State.PromotedRevision));
 
-        var rows = _results.Select(static row => new[] { row.Key, new Series([row.Value]).FormatSpread(Series.AnyMagnitude) });
+        var rows = _results.Select(static row => new[] { row.Key, Figure.Format(row.Value) });
         var text = string.Create(CultureInfo.InvariantCulture, $"""
             {Markdown.Table(["measurement", "result"], rows)}
 
@@ -240,7 +240,7 @@ internal sealed class MigrationPart(BenchmarkPlan plan, string apiServer, string
     private Task<StandbyStatus> ReadAsync(StoreClient standby) => new Standby.StandbyClient(standby.Channel)
         .StatusAsync(new(), deadline: DateTime.UtcNow.AddSeconds(5), cancellationToken: stop).ResponseAsync;
 
-    private TargetRow AtMost(double limit, string title) => TargetRow.AtMost(limit, title, new([_results[title]]), "0.##");
+    private TargetRow AtMost(double limit, string title) => TargetRow.AtMost(limit, title, new([_results[title]]));
 
     private void Record(string title, double value)
     {

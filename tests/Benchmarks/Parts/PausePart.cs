@@ -32,7 +32,7 @@ internal sealed class PausePart(BenchmarkPlan plan, CancellationToken stop)
 
         var rows =
             from kind in plan.Servers
-            let cells = Columns.Select(column => _results.Of(kind.Name, _load.Name, column.Value).FormatSpread("N0"))
+            let cells = Columns.Select(column => _results.Of(kind.Name, _load.Name, column.Value).FormatSpread())
             select cells.Prepend(kind.Name).ToArray();
         var text = $"""
             {_load.Clients:N0} clients send puts for {_load.Seconds} s. A pause is a period in which no member acknowledges a write.
@@ -41,7 +41,7 @@ internal sealed class PausePart(BenchmarkPlan plan, CancellationToken stop)
             {Markdown.Table(["server", .. Columns.Select(static column => column.Title)], rows)}
             """;
         var pause = _results.Of(ServerKind.Raft, _load.Name, static one => one.LongestPauseMs).Highest;
-        var target = TargetRow.AtMost(100, $"longest write pause during {_load.Seconds} s of full load", pause, "#,0 ms");
+        var target = TargetRow.AtMost(100, $"longest write pause during {_load.Seconds} s of full load", pause, "ms");
         return new([target], text, _results.HasFailures);
     }
 

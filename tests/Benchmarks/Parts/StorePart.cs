@@ -14,7 +14,8 @@ internal sealed class StorePart(BenchmarkPlan plan, string tool, string[]? only,
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(4);
 
-    private readonly List<(string Server, RoundResult Result)> _results = [];
+    private readonly ServerFigures _results = new();
+    private readonly Dictionary<string, RoundResult> _targets = [];
     private readonly TimeSpan _duration = TimeSpan.FromSeconds(plan.Seconds ?? 15);
 
     public async Task<PartReport> RunAsync()
@@ -35,17 +36,15 @@ internal sealed class StorePart(BenchmarkPlan plan, string tool, string[]? only,
                 await OnNewClusterAsync(kind, (_, round) => round.MixAsync(_duration, Interval));
         }
 
-        var results = _results.Select(static one => one.Result).DistinctBy(static result => result.Title).ToList();
-        var rows =
-            from result in results
-            let values = plan.Servers.Select(kind => Of(kind.Name, result.Title).FormatMedian("#,0.0"))
-            select (string[])[result.Title, .. values, ToEtcd(result.Title).FormatSpread(TargetRow.Ratio)];
         var text = $"""
-            {Markdown.Table(["workload", .. plan.Servers.Select(static kind => kind.Name), "raft / etcd"], rows)}
+            {_results.FormatRatios("workload")}
 
             The `benchmark` tool of etcd 3.4 sends the puts to all members. It needs much CPU time itself, which moves the ratios of
-            throughput closer to 1. The other requests go to the leader. The keys are overwritten in random order, by {StoreClient.Writers}
-            clients with {StoreClient.KeysPerTransaction} puts per transaction. The time of a read is the median of three to nine
+            throughput closer to 1. It also repeats one value, which compresses well. The row for disk writes therefore has its own puts,
+            each with new random bytes, and counts all members until they are idle.
+
+            The other requests go to the leader. The keys are overwritten in random order, by {StoreClient.Writers} clients
+            with {StoreClient.KeysPerTransaction} puts per transaction. The time of a read is the median of three
             repetitions. The earlier holders of the lock are keys under its name, which are put in groups of 100 and deleted by prefix.
             Its time is the mean of 1,000 further holders.
 
@@ -53,19 +52,19 @@ internal sealed class StorePart(BenchmarkPlan plan, string tool, string[]? only,
             {_duration.TotalSeconds} s, with an interval of {Interval.TotalSeconds} s.
             {KubernetesLoad.Description}
             """;
-        var targets = results.Where(static result => result.Target is not null).Select(result => result.IsHigherBetter
+        var targets = _targets.Values.Select(result => result.IsHigherBetter
             ? TargetRow.AtLeast(result.Target!.Value, result.Title, ToEtcd(result.Title))
             : TargetRow.AtMost(result.Target!.Value, result.Title, ToEtcd(result.Title)));
-        var lockTarget = TargetRow.AtMost(2, StoreRound.LockTitle, Of(ServerKind.Raft, StoreRound.LockTitle));
-        return new([.. targets, lockTarget], text, HasFailures: false);
+        var lockTarget = TargetRow.AtMost(2, StoreRound.LockTitle, _results.Of(ServerKind.Raft, StoreRound.LockTitle));
+        return new([.. targets, lockTarget], text, HasFailures: false)
+        {
+            Headlines = [Headline.Of("written to disk per put of 4 KiB (KiB)", server => _results.Of(server, StoreRound.DiskTitle))],
+        };
     }
 
     private bool IsSelected(string group) => only?.Contains(group) ?? true;
 
-    private Series Of(string server, string title) =>
-        new(_results.Where(one => one.Server == server && one.Result.Title == title).Select(static one => one.Result.Value));
-
-    private Series ToEtcd(string title) => Of(ServerKind.Raft, title).RelativeTo(Of(ServerKind.Etcd, title));
+    private Series ToEtcd(string title) => _results.RatioTo(ServerKind.Etcd, title);
 
     private async Task OnNewClusterAsync(ServerKind kind, Func<MeasuredCluster, StoreRound, Task> run)
     {
@@ -77,7 +76,8 @@ internal sealed class StorePart(BenchmarkPlan plan, string tool, string[]? only,
 
     private void Record(ServerKind kind, RoundResult result)
     {
-        _results.Add((kind.Name, result));
-        Console.Error.WriteLine($"{kind.Name,-10} {result.Value,10:N1}  {result.Title}");
+        _results.RecorderOf(kind.Name)(result.Title, result.Value);
+        if (result.Target is not null)
+            _targets[result.Title] = result;
     }
 }

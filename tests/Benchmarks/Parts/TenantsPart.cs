@@ -45,24 +45,24 @@ internal sealed class TenantsPart(BenchmarkPlan plan, string[]? only, Cancellati
             let alone = Of(kind.Name, row.Title, static one => one.Alone)
             select new[]
             {
-                row.Title, kind.Name, Of(kind.Name, row.Title, static one => one.QuietMilliseconds).FormatSpread("#,0.0"),
-                alone.FormatSpread("#,0.0"), alone.Median > 0 ? Kept(kind.Name, row.Title).FormatSpread("0%") : "-",
+                row.Title, kind.Name, Of(kind.Name, row.Title, static one => one.QuietMilliseconds).FormatSpread(),
+                alone.FormatSpread(), alone.Median > 0 ? Kept(kind.Name, row.Title).FormatSpread() : "-",
             };
         var text = string.Create(CultureInfo.InvariantCulture, $"""
-            {Markdown.Table(["the busy user", "server", "quiet put (ms)", "busy user alone (requests/s)", "of which it keeps"], cells)}
+            {Markdown.Table(["the busy user", "server", "quiet put (ms)", "busy user alone (requests/s)", "share that it keeps"], cells)}
 
             Each user has one connection to the leader. The quiet user pauses for {TenantRound.PauseMs} ms after each put, and its time is
-            the median. `usage` takes {usage.FormatMedian("#,0")} ms for {plan.Keys:N0} keys in {Prefixes} prefixes (median of nine).
+            the median. `usage` takes {usage.FormatMedian()} ms for {plan.Keys:N0} keys in {Prefixes} prefixes (median of nine).
             A dash means that the busy user alone completed no request in most rounds.
             """);
         return new(
             [
                 .. rows.SelectMany(row => new[]
                 {
-                    TargetRow.AtMost(row.TargetMs, row.Title, Of(ServerKind.Raft, row.Title, one => one.QuietMilliseconds), "0.0 ms"),
+                    TargetRow.AtMost(row.TargetMs, row.Title, Of(ServerKind.Raft, row.Title, one => one.QuietMilliseconds), "ms"),
                     TargetRow.AtLeast(0.7, $"{row.Title}: kept throughput", Kept(ServerKind.Raft, row.Title)),
                 }),
-                TargetRow.AtMost(1_000, "usage", usage, "#,0 ms"),
+                TargetRow.AtMost(1_000, "usage", usage, "ms"),
             ],
             text, HasFailures: false);
     }

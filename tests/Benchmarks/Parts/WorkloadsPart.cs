@@ -27,7 +27,13 @@ internal sealed class WorkloadsPart(BenchmarkPlan plan, CancellationToken stop)
         }
 
         var text = new WorkloadTables(plan, _results).Write();
-        return new(new WorkloadTargets(_results).Evaluate(), text, _results.HasFailures, RatioPlot.Draw(plan, _results));
+        return new(new WorkloadTargets(_results).Evaluate(), text, _results.HasFailures)
+        {
+            Headlines = [Throughput("linearizable gets/s, 64 clients", "get-64"), Throughput("puts/s, 64 clients", "put-64")],
+        };
+
+        Headline Throughput(string title, string load) =>
+            Headline.Of(title, server => _results.Of(server, load, static one => one.PerSecond), isHigherBetter: true);
     }
 
     private static bool HasTarget(ServerKind kind, Load load) => kind.IsDurable ? load.HasTarget : load.Name == LoadList.CeilingLoad;

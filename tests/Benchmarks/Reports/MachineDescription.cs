@@ -27,7 +27,7 @@ internal static class MachineDescription
             lines.Add(kind.Name switch
             {
                 ServerKind.Raft => $"raft: commit {commit}, {RuntimeInformation.FrameworkDescription}",
-                ServerKind.Baseline => "baseline: another build of this server",
+                ServerKind.Baseline => $"baseline: version {(await ReadVersionAsync(kind.Program.Path))[0]} of this server",
                 ServerKind.Etcd or ServerKind.NewerEtcd => $"{kind.Name}: {await EtcdVersionAsync(kind.Program.Path)}",
                 _ => $"{kind.Name}: ASP.NET Core gRPC with this server's settings, but without storage or replication",
             });
@@ -42,11 +42,17 @@ internal static class MachineDescription
         return lines;
     }
 
-    private static async Task<string> EtcdVersionAsync(string program)
+    private static async Task<string[]> ReadVersionAsync(string program)
     {
         using var process = Process.Start(new ProcessStartInfo(program, ["--version"]) { RedirectStandardOutput = true })!;
         var words = (await process.StandardOutput.ReadToEndAsync()).Split('\n');
         await process.WaitForExitAsync();
+        return words;
+    }
+
+    private static async Task<string> EtcdVersionAsync(string program)
+    {
+        var words = await ReadVersionAsync(program);
         string Of(string what) =>
             words.FirstOrDefault(line => line.StartsWith(what, StringComparison.Ordinal))?[what.Length..].Trim() ?? "?";
         return $"{Of("etcd Version:")}, {Of("Go Version:")}";

@@ -15,5 +15,7 @@ internal static class Markdown
         string Pad(string cell, int column) => column == 0 ? cell.PadRight(widths[0]) : cell.PadLeft(widths[column]);
     }
 
-    public static string[] ParseRow(string line) => line.Split('|', StringSplitOptions.TrimEntries)[1..^1];
+    /// <summary>Returns the rows below the header, for a text with one table.</summary>
+    public static IEnumerable<string[]> ParseRows(string text) => text.Split('\n')
+        .Where(static line => line.StartsWith('|')).Skip(2).Select(static line => line.Split('|', StringSplitOptions.TrimEntries)[1..^1]);
 }

@@ -6,13 +6,15 @@ namespace Raft.Benchmarks.Reports;
 /// <param name="Targets">The targets, which are printed but not published in the report.</param>
 /// <param name="Text">The Markdown text of the part's section.</param>
 /// <param name="HasFailures">Whether a request failed, in which case no target counts as met.</param>
-/// <param name="Plot">The SVG image that the text refers to, if any.</param>
-internal sealed record PartReport(IReadOnlyList<TargetRow> Targets, string Text, bool HasFailures, string? Plot = null)
+internal sealed record PartReport(IReadOnlyList<TargetRow> Targets, string Text, bool HasFailures)
 {
+    /// <summary>The rows for the table and the chart at the top of the page.</summary>
+    public IReadOnlyList<Headline> Headlines { get; init; } = [];
+
     public string FormatTargets() => Markdown.Table(
         ["measurement", "target", "measured", "met"],
         from row in Targets
         where row.Values.Rounds > 0
         let verdict = HasFailures ? "requests failed" : row.IsMet ? "yes" : "no"
-        select new[] { row.Title, row.Limit, row.Values.FormatSpread(row.Format), verdict });
+        select new[] { row.Title, row.Limit, row.Values.FormatSpread(), verdict });
 }

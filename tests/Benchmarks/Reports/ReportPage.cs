@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Text.Json;
+using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Reports;
 
-/// <summary>Creates <c>docs/benchmarks.md</c>: a section with the results of each part, followed by the method and the hardware.</summary>
+/// <summary>Creates <c>docs/benchmarks.md</c>: the headlines, a section for each part, and the method and the hardware.</summary>
 internal static class ReportPage
 {
+    private const string HeadlinesTitle = "At a glance";
     private const string MethodTitle = "Method and hardware";
 
     private static readonly (Part Part, string Title)[] Sections =
     [
         (Part.Workloads, "Workloads"),
         (Part.Store, "Large values"),
+        (Part.Lists, "Lists"),
         (Part.Growth, "Ten times the data"),
         (Part.Tenants, "A busy and a quiet user"),
         (Part.ControlPlane, "A large control plane"),
@@ -39,9 +42,17 @@ internal static class ReportPage
 
             <!-- `make bench` generates this file. Do not edit it. -->
 
-            Each ratio divides the result of this server (raft) by that of etcd. Higher is better for throughput, and lower is better for
-            everything else. See [method and hardware](#method-and-hardware), and
-            [Performance](explanation/performance.md) for the reasons behind the results.
+            ## {HeadlinesTitle}
+
+            The lead says how many times better this server (raft) is than etcd. **Below 1, it is behind.**
+
+            {UpdateHeadlines(FindSection(page, HeadlinesTitle), part, report)}
+
+            ![The lead over etcd in each row of the table](benchmarks.svg)
+
+            In the following sections, a ratio divides this server's result by another one. Higher is better for throughput, and lower
+            for everything else. [Method and hardware](#method-and-hardware) names the builds of each part, including the *baseline*, and
+            [Performance](explanation/performance.md) explains the results.
 
             {string.Join("\n\n", texts)}
 
@@ -50,21 +61,40 @@ internal static class ReportPage
             All clusters have three members, which share the machine with the load generator and sync their writes to disk. The servers run
             in alternating rounds with their default settings, except for a quota of 8 GiB. Ratios compare results of the same round. Values
             are medians across rounds, with the minimum and maximum in parentheses. Server CPU is the CPU time per request, summed over all
-            members.
+            members. Figures are rounded to three significant digits, or to two below 1.
 
-            `make bench PART=NAME` measures one part of this page: `store`, `growth`, `tenants`, `control-plane`, `endurance`,
+            `make bench PART=NAME` measures one part of this page: `store`, `lists`, `growth`, `tenants`, `control-plane`, `endurance`,
             `migration`, `workloads`, `disk`, `large` or `pause`.
 
-            {UpdateSetup(FindSection(page, MethodTitle), JsonNamingPolicy.KebabCaseLower.ConvertName(part.ToString()), setup)}
+            {UpdateSetup(FindSection(page, MethodTitle), NameOf(part), setup)}
 
             """;
     }
+
+    public static string DrawChart(string page) => LeadChart.Draw(
+        [.. Markdown.ParseRows(FindSection(page, HeadlinesTitle)).Select(static row => (row[0], Figure.Parse(row[3].Split(' ')[0])))]);
+
+    private static string UpdateHeadlines(string section, Part part, PartReport report)
+    {
+        var rows = Sections.SelectMany(source =>
+        {
+            var link = $"[{NameOf(source.Part)}](#{source.Title.ToLowerInvariant().Replace(' ', '-')})";
+            return source.Part != part
+                ? Markdown.ParseRows(section).Where(row => row[^1] == link)
+                : from row in report.Headlines
+                  where row.Lead.Median is > 0 and < double.PositiveInfinity
+                  select new[] { row.Title, row.Raft.FormatMedian(), row.Etcd.FormatMedian(), row.Lead.FormatSpread(), link };
+        });
+        return Markdown.Table(["measurement", ServerKind.Raft, ServerKind.Etcd, "lead", "part"], rows);
+    }
+
+    private static string NameOf(Part part) => JsonNamingPolicy.KebabCaseLower.ConvertName(part.ToString());
 
     /// <summary>Lists each fact once, with the parts to which it applies, because the parts can run on different machines.</summary>
     private static string UpdateSetup(string section, string part, IEnumerable<string> setup)
     {
         var kept =
-            from row in section.Split('\n').Where(static line => line.StartsWith('|')).Skip(2).Select(Markdown.ParseRow)
+            from row in Markdown.ParseRows(section)
             from other in row[1].Split(", ")
             where other != part
             select (Fact: row[0], Part: other);

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Globalization;
-
 namespace Raft.Benchmarks.Reports;
 
 /// <summary>The values of one quantity, in the order of the rounds. Empty if the quantity was not measured.</summary>
 internal sealed class Series(IEnumerable<double> values)
 {
-    /// <summary>A format for values of any magnitude: up to two decimals below 100, and none from there on.</summary>
-    public const string AnyMagnitude = "#,0.##";
-
     private readonly double[] _values = [.. values];
 
     public int Rounds => _values.Length;
@@ -22,17 +17,10 @@ internal sealed class Series(IEnumerable<double> values)
     /// <summary>Returns the ratio to another series for each round, which reduces the effect of drift in machine speed.</summary>
     public Series RelativeTo(Series other) => new(_values.Zip(other._values, static (value, reference) => value / reference));
 
-    public string FormatMedian(string format) => Format(Median, format);
+    public string FormatMedian() => Figure.Format(Median);
 
-    /// <summary>Returns the median, followed by the lowest and the highest value if there are several rounds.</summary>
-    public string FormatSpread(string format) =>
-        FormatMedian(format) + (Rounds > 1 ? $" ({Format(_values.Min(), format)} to {Format(_values.Max(), format)})" : "");
-
-    private static string Format(double? value, string format) => value switch
-    {
-        null => "-",
-        > 0 and < 0.005 when format == TargetRow.Ratio => "<0.01x",
-        >= 100 when format == AnyMagnitude => value.Value.ToString("#,0", CultureInfo.InvariantCulture),
-        _ => value.Value.ToString(format, CultureInfo.InvariantCulture),
-    };
+    /// <summary>Returns the median, followed by the lowest and the highest value if they differ.</summary>
+    public string FormatSpread() => _values.Select(static value => Figure.Format(value)).Distinct().Count() > 1
+        ? $"{FormatMedian()} ({Figure.Format(_values.Min())} to {Figure.Format(_values.Max())})"
+        : FormatMedian();
 }

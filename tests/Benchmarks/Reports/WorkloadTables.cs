@@ -16,23 +16,21 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
         ("server CPU", static one => one.ServerCpuUs),
     ];
 
-    private static readonly (string Title, Func<Measurement, double> Value, string Format)[] Details =
+    private static readonly (string Title, Func<Measurement, double> Value)[] Details =
     [
-        ("requests/s", static one => one.PerSecond, "N0"),
-        ("p50 (ms)", static one => one.MedianMs, "0.00"),
-        ("p99 (ms)", static one => one.P99Ms, "0.00"),
-        ("server CPU (µs/request)", static one => one.ServerCpuUs, "0.0"),
-        ("resident memory (MiB)", static one => one.ResidentMiB, "0"),
-        ("anonymous memory (MiB)", static one => one.AnonymousMiB, "0"),
-        ("disk writes (bytes/request)", static one => one.WrittenBytes, "0"),
+        ("requests/s", static one => one.PerSecond),
+        ("p50 (ms)", static one => one.MedianMs),
+        ("p99 (ms)", static one => one.P99Ms),
+        ("server CPU (µs/request)", static one => one.ServerCpuUs),
+        ("resident memory (MiB)", static one => one.ResidentMiB),
+        ("anonymous memory (MiB)", static one => one.AnonymousMiB),
+        ("disk writes (bytes/request)", static one => one.WrittenBytes),
     ];
 
     private IEnumerable<string> ComparedServers =>
         plan.Servers.Select(static kind => kind.Name).Except([ServerKind.Raft, ServerKind.Ceiling]);
 
     public string Write() => $"""
-        ![Throughput relative to etcd](benchmarks.svg)
-
         {string.Join("\n\n", ComparedServers.Select(Compare))}
 
         ### Absolute values
@@ -61,13 +59,13 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
         from load in plan.Loads
         let seconds = results.Of(other, load.Name, static one => one.Resources.Time.TotalSeconds)
         where seconds.Rounds > 0
-        let cells = Ratios.Select(ratio => results.RatioTo(other, load.Name, ratio.Value).FormatSpread("0.00"))
+        let cells = Ratios.Select(ratio => results.RatioTo(other, load.Name, ratio.Value).FormatSpread())
         select (string[])[load.Title, $"{load.Clients}", $"{seconds.Rounds} × {seconds.Median:0.#} s", .. cells]);
 
     private string ListDetails() => Markdown.Table(
         ["workload", "clients", .. Details.Select(static detail => detail.Title), "failed requests"],
         from load in plan.Loads.Prepend(LoadList.Preparation)
-        let cells = Details.Select(detail => Each(server => results.Of(server, load.Name, detail.Value).FormatMedian(detail.Format)))
+        let cells = Details.Select(detail => Each(server => results.Of(server, load.Name, detail.Value).FormatMedian()))
         select (string[])[load.Title, $"{load.Clients}", .. cells, Each(server => $"{results.Failures(server, load.Name)}")]);
 
     private string Each(Func<string, string> format) => string.Join(" / ", plan.Servers.Select(kind => format(kind.Name)));
@@ -75,7 +73,7 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
     private string ListMoments(string[] servers) => Markdown.Table(
         ["duration (ms)", .. servers],
         from moment in Enum.GetValues<Moment>()
-        select (string[])[Describe(moment), .. servers.Select(server => results.Milliseconds(server, moment).FormatSpread("0"))]);
+        select (string[])[Describe(moment), .. servers.Select(server => results.Milliseconds(server, moment).FormatSpread())]);
 
     private string Describe(Moment moment) => moment switch
     {

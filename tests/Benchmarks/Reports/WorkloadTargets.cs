@@ -20,7 +20,7 @@ internal sealed class WorkloadTargets(Results results)
         AtLeast(3, "serializable reads, 1,000 clients: throughput", Throughput(LoadList.CeilingLoad)),
         AtLeast(
             0.85, "serializable reads, 1,000 clients: throughput relative to the ceiling",
-            Throughput(LoadList.CeilingLoad, ServerKind.Ceiling), "0 %"),
+            Throughput(LoadList.CeilingLoad, ServerKind.Ceiling)),
         AtMost(0.33, "server CPU per put, 1,000 clients", ToEtcd("put-1000", static one => one.ServerCpuUs)),
         AtMost(1, "resident memory after the cache warm-up", ToEtcd(LoadList.Preparation.Name, static one => one.ResidentMiB)),
         AtMost(1, "resident memory after the reads (same data as etcd)", ToEtcd(LoadList.CeilingLoad, static one => one.ResidentMiB)),

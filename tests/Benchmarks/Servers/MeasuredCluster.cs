@@ -109,6 +109,19 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
     public Task WaitUntilCaughtUpAsync(LocalMember member) =>
         LocalCluster.WaitUntilAsync($"member {member.Name} has caught up", member, async () => await ReadAsync(member) is not null);
 
+    /// <summary>Waits for a second in which all members together use less than a tenth of a core.</summary>
+    public async Task WaitUntilIdleAsync(CancellationToken stop)
+    {
+        var interval = TimeSpan.FromSeconds(1);
+        TimeSpan before;
+        do
+        {
+            before = CpuTime;
+            await Task.Delay(interval, stop);
+        }
+        while (CpuTime - before > interval / 10);
+    }
+
     /// <summary>Returns the median time of an operation in milliseconds, once all members have caught up.</summary>
     public async Task<double> MeasureAsync(int repetitions, Func<int, Task> run)
     {

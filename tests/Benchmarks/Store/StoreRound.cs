@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Diagnostics;
+using System.Security.Cryptography;
 using Google.Protobuf;
 using Raft.Benchmarks.Servers;
 using static Raft.Benchmarks.Store.StoreClient;
@@ -14,6 +15,7 @@ internal sealed record RoundResult(string Title, double Value, double? Target = 
 /// <summary>Runs the workloads that depend on the layout of the store, one after the other on one cluster.</summary>
 internal sealed class StoreRound(MeasuredCluster cluster, StoreClient client, int keys, Action<RoundResult> record, CancellationToken stop)
 {
+    public const string DiskTitle = "put distinct values of 4 KiB, 64 clients: KiB written to disk per put";
     public const string LockTitle = "take a lock after 100,000 earlier holders, relative to a new lock";
 
     private const string Prefix = "large/";
@@ -22,11 +24,10 @@ internal sealed class StoreRound(MeasuredCluster cluster, StoreClient client, in
     public async Task PutAsync(EtcdTool tool, DataDisk disk)
     {
         const int Requests = 60_000;
-        var before = disk.WrittenBytes;
+        await MeasureDiskWritesAsync(disk);
         var large = await tool.PutAsync(Requests, keys, ValueBytes, clients: 64);
         record(new("put 4 KiB, 64 clients: requests/s", large.PerSecond, 2.5, IsHigherBetter: true));
         record(new("the same: p99 (ms)", large.P99Ms, 0.6));
-        record(new("the same: KiB written to disk per put", (disk.WrittenBytes - before) / 1024.0 / Requests ?? double.NaN, 1));
         var small = await tool.PutAsync(Requests, keys, KeySpace.ValueBytes, clients: 256);
         record(new("put 256 B, 256 clients: requests/s", small.PerSecond, 3, IsHigherBetter: true));
     }
@@ -36,8 +37,6 @@ internal sealed class StoreRound(MeasuredCluster cluster, StoreClient client, in
         await client.PutAsync(Prefix, keys, ValueBytes);
         var old = (await cluster.GetHeaderAsync()).Revision;
         await MeasureAsync($"overwrite {keys:N0} x 4 KiB in transactions", 0.6, 1, _ => client.PutAsync(Prefix, keys, ValueBytes));
-        await MeasureAsync("list only their keys", 0.25, 5, async _ =>
-            Expect(keys, (await client.Kv.RangeAsync(new(All(Prefix)) { KeysOnly = true }, cancellationToken: stop)).Kvs.Count));
         await MeasureAsync($"list them in pages of {PageKeys}", 0.7, 3, async _ => Expect(keys, (await client.ListAsync(Prefix)).Count));
         await MeasureAsync("the same at an old revision", 0.7, 3, async _ => Expect(keys, (await client.ListAsync(Prefix, old)).Count));
         await MeasureAsync("delete them", 1, 1, async _ => Expect(keys, await client.DeleteAsync(Prefix)));
@@ -74,6 +73,19 @@ internal sealed class StoreRound(MeasuredCluster cluster, StoreClient client, in
         var latencies = await load.RunAsync(duration, pause: TimeSpan.Zero);
         record(new($"mixed workload, {KubernetesLoad.Clients} clients: writes/s", latencies.Count / duration.TotalSeconds));
         record(new("mixed workload: p99 (ms)", latencies.Percentile(0.99).TotalMilliseconds));
+    }
+
+    private async Task MeasureDiskWritesAsync(DataDisk disk)
+    {
+        await cluster.WaitUntilIdleAsync(stop);
+        var before = disk.WrittenBytes;
+        await Parallel.ForAsync(0, keys, new ParallelOptions { MaxDegreeOfParallelism = 64, CancellationToken = stop }, async (_, token) =>
+        {
+            var (key, value) = (Key("distinct/", RandomNumberGenerator.GetInt32(keys)), RandomNumberGenerator.GetBytes(ValueBytes));
+            await client.Kv.PutAsync(new() { Key = key, Value = UnsafeByteOperations.UnsafeWrap(value) }, cancellationToken: token);
+        });
+        await cluster.WaitUntilIdleAsync(stop);
+        record(new(DiskTitle, (disk.WrittenBytes - before) / 1024.0 / keys ?? double.NaN, 1));
     }
 
     private async Task<long> GrantAsync() => (await client.Leases.LeaseGrantAsync(new() { TTL = 3600 }, cancellationToken: stop)).ID;

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Benchmarks.Servers;
+
+namespace Raft.Benchmarks.Reports;
+
+/// <summary>A row of the table at the top of the report.</summary>
+internal sealed record Headline(string Title, Series Raft, Series Etcd, bool IsHigherBetter)
+{
+    /// <summary>How many times better this server is than etcd.</summary>
+    public Series Lead => IsHigherBetter ? Raft.RelativeTo(Etcd) : Etcd.RelativeTo(Raft);
+
+    public static Headline Of(string title, Func<string, Series> ofServer, bool isHigherBetter = false) =>
+        new(title, ofServer(ServerKind.Raft), ofServer(ServerKind.Etcd), isHigherBetter);
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Benchmarks.Servers;
+
+namespace Raft.Benchmarks.Reports;
+
+/// <summary>Collects figures by server and title, and prints each as it arrives.</summary>
+internal sealed class ServerFigures
+{
+    private readonly List<(string Server, string Title, double Value)> _results = [];
+
+    public IEnumerable<string> Titles => _results.Select(static result => result.Title).Distinct();
+
+    public Action<string, double> RecorderOf(string server) => (title, value) =>
+    {
+        _results.Add((server, title, value));
+        Console.Error.WriteLine($"{server,-16} {value,10:N2}  {title}");
+    };
+
+    public Series Of(string server, string title) =>
+        new(_results.Where(result => (result.Server, result.Title) == (server, title)).Select(static result => result.Value));
+
+    /// <summary>Returns the values of this server, divided by those of another one.</summary>
+    public Series RatioTo(string other, string title) => Of(ServerKind.Raft, title).RelativeTo(Of(other, title));
+
+    /// <summary>Returns a table of the medians and their ratios.</summary>
+    public string FormatRatios(string heading)
+    {
+        var others = Servers.Except([ServerKind.Raft]).ToList();
+        return Markdown.Table(
+            [heading, .. Servers, .. others.Select(static other => $"raft / {other}")],
+            from title in Titles
+            let medians = Servers.Select(server => Of(server, title).FormatMedian())
+            select (string[])[title, .. medians, .. others.Select(other => RatioTo(other, title).FormatSpread())]);
+    }
+
+    /// <summary>Returns a table of the medians and their ranges.</summary>
+    public string FormatSpreads() => Markdown.Table(
+        ["measurement", .. Servers],
+        Titles.Select(title => (string[])[title, .. Servers.Select(server => Of(server, title).FormatSpread())]));
+
+    private IEnumerable<string> Servers => _results.Select(static result => result.Server).Distinct();
+}
