@@ -45,6 +45,7 @@ internal static class ReportPage
             ## {HeadlinesTitle}
 
             The lead says how many times better this server (raft) is than etcd. **Below 1, it is behind.**
+            It compares results of the same round, so it can differ from the quotient of the two medians.
 
             {UpdateHeadlines(FindSection(page, HeadlinesTitle), part, report)}
 
@@ -62,6 +63,7 @@ internal static class ReportPage
             in alternating rounds with their default settings, except for a quota of 8 GiB. Ratios compare results of the same round. Values
             are medians across rounds, with the minimum and maximum in parentheses. Server CPU is the CPU time per request, summed over all
             members. Figures are rounded to three significant digits, or to two below 1.
+            In the sections, a ratio without a range is from one round, or is equal in all rounds.
 
             `make bench PART=NAME` measures one part of this page: `store`, `lists`, `growth`, `tenants`, `control-plane`, `endurance`,
             `migration`, `workloads`, `disk`, `large` or `pause`.
