@@ -22,6 +22,7 @@ internal sealed class ChangeFollower(
     private readonly long _applied = writer.Checkpoint.Revision;
     private AsyncDuplexStreamingCall<WatchRequest, WatchResponse>? _watch;
     private Task<bool>? _next;
+    private bool _isCreated;
     private long _revision;
 
     /// <summary>
@@ -33,7 +34,7 @@ internal sealed class ChangeFollower(
         var watch = _watch ??= await OpenAsync(cancellationToken);
         _next ??= watch.ResponseStream.MoveNext(cancellationToken);
         var tick = Task.CompletedTask;
-        while (writer.Checkpoint.Revision < until)
+        while (!_isCreated || writer.Checkpoint.Revision < until)
         {
             if (await Task.WhenAny(tick, _next) == tick)
             {
@@ -51,6 +52,7 @@ internal sealed class ChangeFollower(
                 return false;
             if (response.Canceled)
                 throw new AgentException(AgentFailureReason.MemberRejected, $"The source canceled the watch: {response.CancelReason}");
+            _isCreated = true;
             await AddAsync(response);
 
             // Responses that arrive during a commit are batched into the next transaction.
@@ -68,10 +70,12 @@ internal sealed class ChangeFollower(
     private async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> OpenAsync(CancellationToken cancellationToken)
     {
         // Start at the last applied revision rather than the next one. Older versions of etcd omit the deletions in a watch's first
-        // revision if the store was compacted at exactly that revision.
+        // revision if the store was compacted at exactly that revision. A copy needs no history, and starts at the present: etcd takes up
+        // to 100 ms to serve a watch that starts in the past, and a compaction can overtake it meanwhile.
+        var start = writer.Checkpoint.IsCopied ? _applied : 0;
         var watch = new Watch.WatchClient(source.Invoker).Watch(cancellationToken: cancellationToken);
         await watch.RequestStream.WriteAsync(
-            new() { CreateRequest = new() { Key = range.Start, RangeEnd = range.End, StartRevision = _applied, Fragment = true } },
+            new() { CreateRequest = new() { Key = range.Start, RangeEnd = range.End, StartRevision = start, Fragment = true } },
             cancellationToken);
         return watch;
     }

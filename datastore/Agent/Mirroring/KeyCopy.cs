@@ -18,6 +18,10 @@ internal sealed class KeyCopy(MirrorConnection source, MirrorConnection target, 
     /// <returns>False if a compaction has overtaken the watch.</returns>
     public async Task<bool> RunAsync(MirroredRange range, Action<Pair>? onPair, CancellationToken cancellationToken)
     {
+        // The watch must exist before the first page is read, so that it reports every later change.
+        if (!await changes.FollowAsync(until: 0, cancellationToken))
+            return false;
+
         var start = MirroredRange.All.Start;
         await foreach (var page in source.ReadPagesAsync(range))
         {

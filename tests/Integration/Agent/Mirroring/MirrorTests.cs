@@ -107,7 +107,8 @@ public sealed class MirrorTests
         await new MirrorAttempt(clusters.Cutover, new(source, Stop), new(clusters.TargetCalls, Stop), _ => { }, NullLogger.Instance)
             .RunAsync(Stop);
 
-        Assert.InRange(pages, 5, 20);
+        // The pages double in size from 16 keys, and the first is not counted. A second attempt would add a page.
+        Assert.Equal(5, pages);
         await clusters.AssertEqualAsync();
     }
 
