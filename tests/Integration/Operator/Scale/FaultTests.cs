@@ -59,7 +59,7 @@ public sealed class FaultTests(ApiServer server)
         await stopFaults.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => injecting);
         Assert.Empty(nodes.Members.Clusters.SelectMany(cluster => cluster.Violations));
-        Assert.Empty(faults.RepeatedWrites);
+        Assert.False(faults.RepeatedWrites.Any(), $"Repeated writes:\n{string.Join('\n', faults.RepeatedWrites)}");
 
         Task SettledAsync(string version, int count) => Until.NoProblemAsync($"{count} clusters with {version}", Timeout, async _ =>
         {
