@@ -14,8 +14,8 @@ internal static class Figure
         if (double.IsInfinity(exact))
             return "∞";
 
-        var digits = exact < 1 ? 2 : 3;
-        var rounded = Parse(exact.ToString($"G{digits}", CultureInfo.InvariantCulture));
+        var rounded = Parse(exact.ToString(exact < 1 ? "G2" : "G3", CultureInfo.InvariantCulture));
+        var digits = rounded < 1 ? 2 : 3;
         var decimals = double.IsInteger(exact) ? 0 : Math.Max(0, digits - 1 - (int)Math.Floor(Math.Log10(Math.Abs(rounded))));
         return rounded.ToString($"N{decimals}", CultureInfo.InvariantCulture);
     }
