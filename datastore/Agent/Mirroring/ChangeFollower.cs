@@ -70,8 +70,8 @@ internal sealed class ChangeFollower(
     private async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> OpenAsync(CancellationToken cancellationToken)
     {
         // Start at the last applied revision rather than the next one. Older versions of etcd omit the deletions in a watch's first
-        // revision if the store was compacted at exactly that revision. A copy needs no history, and starts at the present: etcd takes up
-        // to 100 ms to serve a watch that starts in the past, and a compaction can overtake it meanwhile.
+        // revision if the store was compacted at exactly that revision. A copy needs no history, and starts at the current revision:
+        // etcd takes up to 100 ms to serve a watch of earlier revisions, and a compaction can overtake it meanwhile.
         var start = writer.Checkpoint.IsCopied ? _applied : 0;
         var watch = new Watch.WatchClient(source.Invoker).Watch(cancellationToken: cancellationToken);
         await watch.RequestStream.WriteAsync(
