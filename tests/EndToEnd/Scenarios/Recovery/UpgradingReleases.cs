@@ -171,7 +171,9 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
             await UpgradeWithFalsifiedCanaryAsync();
             await AssertStoppedAsync("CanaryDataDiffers", Current);
             await Cluster.WaitForConditionAsync("Progressing", reason: "Upgrade", message: "has stopped");
-            Assert.Equal(1, await CountPodsAsync(Current));
+
+            // The outvoted canary has been replaced, and a stopped upgrade gives no new pod its version.
+            Assert.Equal(3, await CountPodsAsync(Second));
             await Sample.PatchAsync($$"""{"version": "{{Second}}", "serverOptions": null}""");
         });
     }
