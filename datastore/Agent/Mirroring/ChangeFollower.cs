@@ -52,7 +52,7 @@ internal sealed class ChangeFollower(
                 return false;
             if (response.Canceled)
                 throw new AgentException(AgentFailureReason.MemberRejected, $"The source canceled the watch: {response.CancelReason}");
-            _isCreated = true;
+            _isCreated |= response.Created;
             await AddAsync(response);
 
             // Responses that arrive during a commit are batched into the next transaction.
