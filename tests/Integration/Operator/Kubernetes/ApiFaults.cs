@@ -56,7 +56,7 @@ internal sealed class ApiFaults : DelegatingHandler
         if (isWatch && Interlocked.Decrement(ref _gone) >= 0)
             return new HttpResponseMessage(HttpStatusCode.Gone) { Content = new StringContent("{}") };
         var write = await DescribeAsync(request);
-        // A different write can take effect even if its response is lost, so the previous one is no longer known to be the last.
+        // Forget the previous write before sending a different one, which can take effect even if its response is lost.
         if (write is not null && _lastWrites.GetValueOrDefault(request.RequestUri.AbsolutePath) != write)
             _lastWrites.TryRemove(request.RequestUri.AbsolutePath, out _);
         var response = await base.SendAsync(request, cancellationToken);
