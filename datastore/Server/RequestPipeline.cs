@@ -90,12 +90,13 @@ internal sealed class RequestPipeline
         // Request streams do not need a reservation, because gRPC reads their messages one at a time.
         if (method?.Type is MethodType.Unary or MethodType.ServerStreaming)
         {
-            var (requests, fastPath) = (Get<RequestBudget>(), Get<KvService>().FindFastPath(method));
-            pipeline.Use(next => context => requests.AdmitAsync(context, next, metrics, fastPath));
-            if (fastPath is not null)
-            {
-                pipeline.Use(fastPath.InvokeAsync);
-            }
+            var requests = Get<RequestBudget>();
+            pipeline.Use(next => context => requests.AdmitAsync(context, next, metrics));
+        }
+
+        if (method is not null && Get<KvService>().FindFastPath(method) is { } fastPath)
+        {
+            pipeline.Use(fastPath.InvokeAsync);
         }
 
         return Complete(pipeline);

@@ -22,7 +22,7 @@ internal sealed class CallAccounting(LoadTable load, ServerOptions options, Time
     {
         // The duration of a stream, a lock or a campaign depends on clients, so it does not measure load.
         var isTimed = method is { Type: MethodType.Unary, Name: not ("Lock" or "Campaign") } or { Name: "RangeStream" };
-        var record = context.Features.Find<CallRecord>();
+        var record = context.Features.Get<CallRecord>();
         var (client, key) = (CallRecord.ClientOf(context, record), record?.Key ?? Google.Protobuf.ByteString.Empty);
         load.Add(LoadKey.Of(client, method.Name, key), requests: 1, (record?.Bytes ?? 0) + responseBytes, isTimed ? duration : default);
 

@@ -45,7 +45,7 @@ internal sealed class CallRecord
     /// <summary>Returns the record of a call. The first use must not be concurrent, because it changes the context.</summary>
     public static CallRecord Of(HttpContext context)
     {
-        if (context.Features.Find<CallRecord>() is not { } record)
+        if (context.Features.Get<CallRecord>() is not { } record)
         {
             context.Features.Set(record = new());
         }
@@ -64,7 +64,7 @@ internal sealed class CallRecord
     }
 
     /// <summary>Returns the name under which a call takes turns with others: its user, or else its connection.</summary>
-    public static string CallerOf(HttpContext context) => context.Features.Find<CallRecord>()?.User ?? context.Connection.Id ?? "";
+    public static string CallerOf(HttpContext context) => context.Features.Get<CallRecord>()?.User ?? context.Connection.Id ?? "";
 
     /// <summary>Returns the name under which a call is reported: its user, or else its address.</summary>
     public static string ClientOf(HttpContext context, CallRecord? record) => record?.User ?? NameOf(context.Connection.RemoteIpAddress);

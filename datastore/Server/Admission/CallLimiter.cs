@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Accounting;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
@@ -38,7 +39,7 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, boo
     /// <param name="acceptsCertificate">Whether a client certificate can identify the user.</param>
     public Place? TryStart(HttpContext context, bool isStream, bool acceptsCertificate)
     {
-        var holder = context.Features.Find<ConnectionAccount>()!.Owner;
+        var holder = context.Features.GetRequiredFeature<ConnectionAccount>().Owner;
         if ((isStream || holder.User is null) && findUser(context, acceptsCertificate) is { } user)
         {
             if ((holder = ConnectionAccount.Identify(context, user)) is null)
@@ -103,7 +104,7 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, boo
 
             // gRPC buffers the response without flushing it. Flush here, so that the call counts towards the limit and keeps its memory
             // reservation until the response has been sent.
-            if (context.Features.Find<UnsentRange>() is { } range)
+            if (context.Features.Get<UnsentRange>() is { } range)
             {
                 await range.Writing;
             }

@@ -32,8 +32,7 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
     /// Middleware for calls with a single request message. Waits until the message has arrived, and serves the call if there is enough
     /// memory. Small requests usually arrive together with their headers, in which case this method neither reserves nor allocates memory.
     /// </summary>
-    /// <param name="fastPath">Gets a small request directly, which saves a second read of the body.</param>
-    public Task AdmitAsync(HttpContext context, RequestDelegate next, MethodMetrics? metrics, IFastPath? fastPath)
+    public Task AdmitAsync(HttpContext context, RequestDelegate next, MethodMetrics? metrics)
     {
         var body = context.Request.BodyReader;
         var isSmall = false;
@@ -44,10 +43,6 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
             if (isSmall)
             {
                 CountRequest(metrics, read.Buffer);
-                if (fastPath?.TryServeAsync(context, read) is { } serving)
-                {
-                    return serving;
-                }
             }
 
             body.AdvanceTo(read.Buffer.Start);

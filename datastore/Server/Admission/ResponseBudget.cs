@@ -50,12 +50,12 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
 
     /// <summary>Whether a large response has been written but not sent yet.</summary>
     public static bool HasLargeUnsentResponse(HttpContext context) =>
-        context.Features.Find<UnsentRange>() is { } range
+        context.Features.Get<UnsentRange>() is { } range
             ? range.Bytes >= LargeBytes || !range.Writing.IsCompletedSuccessfully
             : context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: >= LargeBytes };
 
     /// <summary>Returns the memory that this call's response needs, as a multiple of the response size.</summary>
-    public static int GetCopies(HttpContext context) => context.Features.Find<ResponseReservation>()?.Copies ?? 1;
+    public static int GetCopies(HttpContext context) => context.Features.Get<ResponseReservation>()?.Copies ?? 1;
 
     /// <summary>
     /// Declares that the response of this call will be converted to JSON. The call reserves memory for all copies in one step, because
@@ -65,7 +65,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
 
     /// <summary>Returns the call's reservation, which is released when the call completes.</summary>
     public ResponseReservation GetReservation(HttpContext context) =>
-        context.Features.Find<ResponseReservation>() ?? Create(context, copies: 1);
+        context.Features.Get<ResponseReservation>() ?? Create(context, copies: 1);
 
     /// <summary>Reserves memory for a response until the call completes.</summary>
     /// <param name="bytes">The size of the response.</param>
@@ -81,7 +81,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     /// <summary>Reserves memory for a response unless the call already did so when it read the store.</summary>
     /// <exception cref="RpcException">There is not enough memory: RESOURCE_EXHAUSTED, or ALREADY_EXISTS for a write.</exception>
     public ValueTask EnsureReservedAsync(HttpContext context, long bytes, bool isWrite) =>
-        context.Features.Find<ResponseReservation>() is { Memory.Bytes: > 0 } or { WriteMemory.Bytes: > 0 }
+        context.Features.Get<ResponseReservation>() is { Memory.Bytes: > 0 } or { WriteMemory.Bytes: > 0 }
             ? default
             : ReserveAsync(context, bytes, isWrite);
 

@@ -90,7 +90,7 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
     private async ValueTask<Pass> WaitAsync(Node.Node node, Command command, HttpContext context, Pass pass)
     {
         // The request's memory moves to the backlog. A tenant without a user is known by its prefix, however many connections it opens.
-        var (caller, stopping, memory) = (CallRecord.CallerOf(context), host.Stopping, context.Features.Find<Reservation>());
+        var (caller, stopping, memory) = (CallRecord.CallerOf(context), host.Stopping, context.Features.Get<Reservation>());
         var (owner, bytes) = (CallRecord.Of(context).User ?? pass.Charge?.Tenant ?? caller, memory?.Bytes ?? 0);
         memory?.Release(bytes);
         try

@@ -56,7 +56,7 @@ internal static class ListenerRouting
     public static void RequireListener(this IApplicationBuilder pipeline, Listeners listeners, RequestDelegate otherwise) =>
         pipeline.Use(next => context =>
         {
-            if (context.Features.Find<ListenerFeature>() is { } connection && (listeners & connection.Listener) != Listeners.None)
+            if (context.Features.Get<ListenerFeature>() is { } connection && (listeners & connection.Listener) != Listeners.None)
             {
                 return next(context);
             }

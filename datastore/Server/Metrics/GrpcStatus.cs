@@ -16,7 +16,7 @@ internal static class GrpcStatus
     public static StatusCode Of(HttpContext context)
     {
         var response = context.Response;
-        var status = response.HasStarted ? context.Features.Find<IHttpResponseTrailersFeature>()?.Trailers.GrpcStatus : null;
+        var status = response.HasStarted ? context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers.GrpcStatus : null;
         if (status is not { Count: > 0 })
         {
             status = response.Headers.GrpcStatus;
@@ -37,7 +37,7 @@ internal static class GrpcStatus
 
     /// <summary>Returns the size of a unary response message, which gRPC leaves in the output buffer.</summary>
     public static long UnsentMessageBytes(HttpContext context) =>
-        context.Features.Find<UnsentRange>()?.Bytes
+        context.Features.Get<UnsentRange>()?.Bytes
         ?? (context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > MessageFrame.PrefixBytes and var bytes }
             ? bytes - MessageFrame.PrefixBytes
             : 0);

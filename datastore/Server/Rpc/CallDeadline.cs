@@ -46,7 +46,7 @@ internal sealed class CallDeadline : ICaller
     /// <summary>Returns the deadline of a call. The first use starts it, and must not be concurrent.</summary>
     public static CallDeadline Of(HttpContext context)
     {
-        if (context.Features.Find<CallDeadline>() is not { } deadline)
+        if (context.Features.Get<CallDeadline>() is not { } deadline)
         {
             context.Features.Set(deadline = new(context));
         }

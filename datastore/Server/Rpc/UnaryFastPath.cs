@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Buffers;
-using System.IO.Pipelines;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
@@ -16,7 +15,7 @@ namespace Raft.Server.Rpc;
 /// <param name="handler">Implements the method. Its task may fail only with an <see cref="RpcException"/>.</param>
 /// <param name="bytesMax">The maximum size of a request, in bytes.</param>
 internal sealed class UnaryFastPath<TRequest, TResponse>(
-    MessageParser<TRequest> parser, Func<TRequest, HttpContext, Task<TResponse>> handler, int bytesMax, TimeProvider time) : IFastPath
+    MessageParser<TRequest> parser, Func<TRequest, HttpContext, Task<TResponse>> handler, int bytesMax, TimeProvider time) : IMiddleware
     where TRequest : class, IMessage<TRequest>
     where TResponse : class, IMessage
 {
@@ -28,32 +27,23 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
 
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
+        var headers = context.Request.Headers;
         var body = context.Request.BodyReader;
-        if (body.TryRead(out var read))
-        {
-            if (TryServeAsync(context, read) is { } serving)
-            {
-                return serving;
-            }
-
-            body.AdvanceTo(read.Buffer.Start);
-        }
-
-        return next(context);
-    }
-
-    public Task? TryServeAsync(HttpContext context, in ReadResult read)
-    {
-        var (headers, buffer) = (context.Request.Headers, read.Buffer);
         var deadline = headers.GrpcTimeout.Count == 0 ? null : CallDeadline.Of(context);
         if (!HttpProtocol.IsHttp2(context.Request.Protocol) || headers.ContentType is not [EarlyRejection.ContentType]
-            || deadline is { Timeout: null } || !read.IsCompleted || buffer.Length > bytesMax
-            || !MessageFrame.IsSingleUncompressed(buffer) || Parse(buffer) is not { } request)
+            || deadline is { Timeout: null } || !body.TryRead(out var read))
         {
-            return null;
+            return next(context);
         }
 
-        context.Request.BodyReader.AdvanceTo(buffer.End);
+        var buffer = read.Buffer;
+        if (!read.IsCompleted || buffer.Length > bytesMax || !MessageFrame.IsSingleUncompressed(buffer) || Parse(buffer) is not { } request)
+        {
+            body.AdvanceTo(buffer.Start);
+            return next(context);
+        }
+
+        body.AdvanceTo(buffer.End);
         return ServeAsync(context, request, deadline);
     }
 
@@ -85,7 +75,7 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
             response.Headers.ContentType = EarlyRejection.ContentType;
             await response.StartAsync();
             var bytes = message.CalculateSize();
-            if (message is RangeResponse { Kvs.Count: 0 } head && context.Features.Find<ListTransfer>() is { } list)
+            if (message is RangeResponse { Kvs.Count: 0 } head && context.Features.Get<ListTransfer>() is { } list)
             {
                 context.Features.Set(list.StartSending(response.BodyWriter, head));
                 await list.Reading;
@@ -99,11 +89,11 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
                 MessageFrame.Write(response.BodyWriter, message, bytes);
             }
 
-            context.Features.Find<IHttpResponseTrailersFeature>()!.Trailers.GrpcStatus = "0";
+            context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers.GrpcStatus = "0";
         }
         catch (RpcException error) when (context.Response.HasStarted)
         {
-            EarlyRejection.SetStatus(context.Features.Find<IHttpResponseTrailersFeature>()!.Trailers, error.Status);
+            EarlyRejection.SetStatus(context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers, error.Status);
         }
         catch (RpcException error)
         {
@@ -134,7 +124,7 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
         {
             // The handler still uses the context and must count towards the admission limits until it returns.
             await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (context.Features.Find<ListTransfer>() is { } list)
+            if (context.Features.Get<ListTransfer>() is { } list)
             {
                 await list.Reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

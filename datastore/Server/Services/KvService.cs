@@ -62,7 +62,7 @@ internal sealed class KvService(
     }
 
     /// <summary>Returns the fast path for a frequently called method, or null for any other method.</summary>
-    public IFastPath? FindFastPath(IMethod method) => method.FullName switch
+    public IMiddleware? FindFastPath(IMethod method) => method.FullName switch
     {
         "/etcdserverpb.KV/Range" => CreateFastPath(RangeRequest.Parser, (request, call) => RangeAsync(request, call, isFastPath: true)),
         "/etcdserverpb.KV/Put" => CreateFastPath(PutRequest.Parser, PutAsync),
