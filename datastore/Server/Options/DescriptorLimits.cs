@@ -15,6 +15,12 @@ internal sealed record DescriptorLimits(long Total)
 
     private const long ClientConnectionsMin = 16;
 
+    /// <summary>The runtime's libraries, the log, the listeners and the files of a snapshot in transit.</summary>
+    private const long OtherFiles = 120;
+
+    /// <summary>While a member installs a snapshot, both the old and the new store are open.</summary>
+    private const long OpenStores = 2;
+
     /// <summary>More files than a store of the largest quota has.</summary>
     private const long ManyFiles = 4096;
 
@@ -28,7 +34,9 @@ internal sealed record DescriptorLimits(long Total)
     public long MetricsConnections => Reserve / 16;
 
     /// <summary>The number of files that the store may keep open, or null if it needs no limit.</summary>
-    public int? StoreFiles => Reserve / 4 < ManyFiles ? (int)(Reserve / 4) : null;
+    /// <remarks>The store gets all that is left, because a list slows down as soon as it must keep reopening files.</remarks>
+    public int? StoreFiles =>
+        (Reserve - PeerConnections - MetricsConnections - OtherFiles) / OpenStores is < ManyFiles and var files ? (int)files : null;
 
     private long Reserve => Math.Max(ReserveMin, Total / 8);
 

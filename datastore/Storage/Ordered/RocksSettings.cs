@@ -24,6 +24,8 @@ internal sealed class RocksSettings : IDisposable
         "paranoid_checks=true",
         "atomic_flush=true",
         "max_manifest_file_size=16M",
+        // Each shard gets an equal part of max_open_files. Of the default 64, some are full long before the limit is reached.
+        "table_cache_numshardbits=2",
         "info_log_level=WARN_LEVEL;keep_log_file_num=2;max_log_file_size=1M;stats_dump_period_sec=0",
         // Syncs of the Raft log queue behind the data of flushes and merges, so only a little of that may be in flight.
         // Throttling RocksDB's threads instead lengthens the write pauses, and direct I/O gains at most 4%.
