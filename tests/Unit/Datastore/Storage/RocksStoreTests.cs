@@ -259,8 +259,25 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
         Assert.NotNull(store.Get(Key(500)));
 
         Assert.InRange(BytesRead() - before, 8192, 1 << 20);
+    }
 
-        static long BytesRead() => long.Parse(File.ReadLines("/proc/thread-self/io").First().Split(' ')[1], null);
+    [Fact]
+    public async Task Lookups_reopen_no_file_while_the_store_is_well_below_its_limit_of_open_files()
+    {
+        using var store = RocksStore.Open(_folder.Sub("s"), _folder.Sub("staging"), Options with { OpenFilesMax = 390 });
+        byte[][] keys = [.. Enumerable.Range(0, 256).Select(static i => B($"V{i:d3}"))];
+        foreach (var key in keys)
+        {
+            Write(store, batch => batch.Put(key, new byte[1000]));
+            await store.FlushAsync();
+        }
+
+        Assert.All(keys, key => Assert.NotNull(store.Get(key))); // caches the blocks
+        var before = BytesRead();
+
+        Assert.All(keys, key => Assert.NotNull(store.Get(key)));
+
+        Assert.InRange(BytesRead() - before, 0, 200); // the counter includes its own file
     }
 
     [Fact]
@@ -339,6 +356,8 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
         Write(store, batch => batch.Delete(B("a")));
         return view;
     }
+
+    private static long BytesRead() => long.Parse(File.ReadLines("/proc/thread-self/io").First().Split(' ')[1], null);
 
     private RocksStore Open(string name) => RocksStore.Open(_folder.Sub(name), _folder.Sub("staging"), Options);
 
