@@ -26,6 +26,9 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
     private long _revision = request.Revision;
     private long _count;
 
+    /// <summary>The store's revision at the first page. A watch that follows the list starts after it.</summary>
+    private long? _headerRevision;
+
     /// <summary>Whether the last page has been read.</summary>
     public bool IsComplete { get; private set; }
 
@@ -50,6 +53,7 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
 
         if (view.Check(request, identity) is { } error)
             return error;
+        _headerRevision ??= view.Revision;
         if (_revision <= 0)
             _revision = view.Revision;
         if (RangeQuery.CheckRevision(_revision, view.Revision, view.CompactedRevision) is { } compacted)
@@ -83,7 +87,7 @@ public sealed class RangePages(RangeRequest request, int pageBytesMax)
         }
 
         IsComplete = true;
-        (page.Header, page.Count) = (new ResponseHeader { Revision = view.Revision }, count);
+        (page.Header, page.Count) = (new ResponseHeader { Revision = _headerRevision!.Value }, count);
         return page;
     }
 }

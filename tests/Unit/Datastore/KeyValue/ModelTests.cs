@@ -103,7 +103,7 @@ public sealed class ModelTests
         }, iter: RandomCases.Scale(300));
 
     [Fact]
-    public void A_paginated_range_returns_the_same_keys_as_a_single_request() =>
+    public void A_paginated_range_equals_a_single_request_at_its_start_despite_writes_between_its_pages() =>
         Gen.Select(History, RandomRequests.Range.Array[1, 10], Gen.Int[1, 40]).Seeded().Sample((history, ranges, pageBytes) =>
         {
             var store = new TestStore();
@@ -117,7 +117,9 @@ public sealed class ModelTests
                 StoreError? error = null;
                 while (!pages.IsComplete && error is null)
                 {
-                    var page = pages.Next(view);
+                    using var current = store.Store.OpenView();
+                    var page = pages.Next(current);
+                    store.Put("a", "written between two pages");
                     error = page.Error;
                     if (error is null)
                         Assert.Equal(pages.IsComplete, page.Response!.Header is not null);
