@@ -65,6 +65,15 @@ public sealed class StoreView : IDisposable
         }
     }
 
+    internal IOrderedReader Ordered
+    {
+        get
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            return _committed.Ordered;
+        }
+    }
+
     internal KeySummary? Summary => _committed.Summary;
 
     private StoreState State => _committed.State;
@@ -80,32 +89,6 @@ public sealed class StoreView : IDisposable
 
         var metered = new MeteredReader(Reader, read);
         return RangeQuery.Run(metered, request, Revision, CompactedRevision, read, CreateCounter(metered));
-    }
-
-    /// <summary>Like <see cref="Range"/>, but returns the pairs apart from the response: encoded, and without large values.</summary>
-    /// <exception cref="ArgumentException">The request is not a list (see <see cref="RequestShape.IsList"/>).</exception>
-    public (StoreResult<RangeResponse> Result, IReadOnlyList<ListPart> Parts) List(
-        RangeRequest request, AuthIdentity? identity = null, IReadObserver? read = null)
-    {
-        if (!RequestShape.IsList(request))
-            throw new ArgumentException("The request is not a list.", nameof(request));
-        if (Check(request, identity) is { } error)
-            return (error, []);
-
-        using var encoder = new ListEncoder(request.KeysOnly);
-        var metered = new MeteredReader(Reader, read);
-        var result = RangeQuery.Run(metered, request, Revision, CompactedRevision, read, CreateCounter(metered), encoder);
-        var parts = encoder.Complete();
-        metered.Charge(parts.Sum(static part => part.Gaps));
-        return (result, parts);
-    }
-
-    /// <summary>Loads the large values of a part that <see cref="List"/> has returned. Threads can fill different parts at once.</summary>
-    /// <param name="rangeKeys">The count of the response.</param>
-    public void Fill(ListPart part, long rangeKeys)
-    {
-        ObjectDisposedException.ThrowIf(_isDisposed, this);
-        part.Fill(_committed.Ordered, rangeKeys);
     }
 
     /// <summary>Executes a read-only transaction (see <see cref="RequestShape.IsReadOnly"/>).</summary>
@@ -271,8 +254,8 @@ public sealed class StoreView : IDisposable
         RequestValidator.Validate(request)
         ?? (ChecksAccess(identity) ? Auth.CheckRead(identity, request.Key, request.RangeEnd) : null);
 
-    private bool ChecksAccess(AuthIdentity? identity) => State.Auth.IsEnabled || identity is not null;
-
-    private RangeCounter? CreateCounter(MeteredReader reader) =>
+    internal RangeCounter? CreateCounter(MeteredReader reader) =>
         _committed is { Summary: { } summary, Counts: { } pages } ? new RangeCounter(reader, summary, pages) : null;
+
+    private bool ChecksAccess(AuthIdentity? identity) => State.Auth.IsEnabled || identity is not null;
 }

@@ -99,6 +99,11 @@ internal sealed class RequestPipeline
             pipeline.Use(fastPath.InvokeAsync);
         }
 
+        if (method is { Name: nameof(KvService.RangeStream) })
+        {
+            pipeline.Use(CallDeadline.HideFromGrpcAsync);
+        }
+
         return Complete(pipeline);
     }
 

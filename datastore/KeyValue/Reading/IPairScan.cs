@@ -2,7 +2,7 @@
 
 namespace Raft.KeyValue.Reading;
 
-/// <summary>Iterates over the key-value pairs of a range in key order, as of one revision.</summary>
+/// <summary>Iterates over the key-value pairs of a range, as of one revision.</summary>
 internal interface IPairScan : IDisposable
 {
     /// <summary>The encoded key-value pair. Valid until the cursor moves.</summary>

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Ports;
+using Raft.Protocol.Etcd;
 
 namespace Raft.KeyValue.Reading;
 
@@ -10,7 +12,7 @@ namespace Raft.KeyValue.Reading;
 /// Consecutive pairs of a list, encoded as the field <c>kvs</c> of a response. The store keeps pairs in that encoding, so none is decoded.
 /// At first, a part has a gap for each pair with a large value. Its length is thus known before any of these has been read.
 /// </summary>
-public sealed class ListPart
+public sealed class ListPart : IDisposable
 {
     /// <summary>Only a part with a single pair is larger.</summary>
     public const int BytesMax = 256 * 1024;
@@ -19,25 +21,33 @@ public sealed class ListPart
     private Gap[] _gaps;
 
     /// <param name="outline">The bytes around the gaps.</param>
-    internal ListPart(ReadOnlySpan<byte> outline, Gap[] gaps, int length)
+    internal ListPart(ReadOnlySpan<byte> outline, Gap[] gaps, int length, int pairs)
     {
-        (_bytes, _gaps, Length) = (Allocate(outline.Length), gaps, length);
+        (_bytes, _gaps, Length, Pairs) = (Allocate(outline.Length), gaps, length, pairs);
         outline.CopyTo(_bytes);
     }
 
     public int Length { get; }
 
+    public int Pairs { get; }
+
     public int Gaps => _gaps.Length;
 
-    /// <summary>Writes the part and releases its memory, so it can be written only once.</summary>
-    public void MoveTo(IBufferWriter<byte> writer)
-    {
-        if (_bytes.Count != Length)
-            throw new InvalidOperationException("The part has gaps, or has already been written.");
-        _bytes.AsSpan().CopyTo(writer.GetSpan(Length));
-        writer.Advance(Length);
-        Replace(ArraySegment<byte>.Empty);
-    }
+    /// <summary>The memory that the part takes now.</summary>
+    public int HeldBytes => _bytes.Count + (Gaps * Unsafe.SizeOf<Gap>());
+
+    /// <summary>Where the following part begins.</summary>
+    public ListPosition Next { get; internal init; }
+
+    /// <summary>The fields that follow the pairs, <c>more</c> and <c>count</c>. Only the last part has them.</summary>
+    public RangeResponse? Tail { get; internal init; }
+
+    /// <summary>The encoded pairs. Valid until the part is disposed of.</summary>
+    public ReadOnlyMemory<byte> Bytes =>
+        _bytes.Count == Length ? _bytes : throw new InvalidOperationException("The part has gaps, or has been disposed of.");
+
+    /// <summary>Releases the part's memory.</summary>
+    public void Dispose() => Replace(ArraySegment<byte>.Empty);
 
     /// <exception cref="InvalidDataException">A value is missing.</exception>
     internal void Fill(IOrderedReader reader, long rangeKeys)

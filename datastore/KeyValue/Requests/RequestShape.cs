@@ -21,15 +21,6 @@ public static class RequestShape
     public static bool IsReadOnly(TxnRequest request) =>
         All(request, static op => op.RequestCase is RequestOneofCase.RequestRange);
 
-    /// <summary>Whether the request returns the pairs of a range as a scan finds them: unfiltered, and in key order.</summary>
-    public static bool IsList(RangeRequest request) => !Reading.RangeQuery.IsFiltered(request) && request is
-    {
-        RangeEnd.IsEmpty: false,
-        CountOnly: false,
-        SortTarget: RangeRequest.Types.SortTarget.Key,
-        SortOrder: not RangeRequest.Types.SortOrder.Descend,
-    };
-
     /// <summary>Whether the transaction is read-only and all its ranges are serializable.</summary>
     public static bool IsSerializable(TxnRequest request) =>
         All(request, static op => op.RequestCase is RequestOneofCase.RequestRange && op.RequestRange.Serializable);

@@ -84,6 +84,13 @@ internal sealed class CallRecord
         (_phase, _phaseStarted) = (next, now);
     }
 
+    /// <summary>Ends the phase of a list, without the time for which it has waited for its client.</summary>
+    public void EndReading(TimeSpan clientTime)
+    {
+        Enter(CallPhase.Other);
+        Reading -= clientTime;
+    }
+
     private static ByteString KeyOf(IMessage? request) => request switch
     {
         PutRequest put => put.Key,

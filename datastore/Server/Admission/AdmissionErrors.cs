@@ -23,6 +23,9 @@ internal static class AdmissionErrors
         StatusCode.ResourceExhausted,
         "raftserver: not enough memory for the response, because other large responses are in flight; request fewer keys or retry later");
 
+    public static readonly Status MessageTooLarge = new(
+        StatusCode.ResourceExhausted, "raftserver: the response would exceed the 2 GiB of a gRPC message; use a limit or RangeStream");
+
     public static readonly Status TooManyLogins = new(
         StatusCode.ResourceExhausted, "raftserver: too many logins are pending, most of them from this client; retry later");
 

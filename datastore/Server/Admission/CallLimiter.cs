@@ -104,14 +104,11 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, boo
 
             // gRPC buffers the response without flushing it. Flush here, so that the call counts towards the limit and keeps its memory
             // reservation until the response has been sent.
-            if (context.Features.Get<UnsentRange>() is { } range)
-            {
-                await range.Writing;
-            }
-
             if (ResponseBudget.HasLargeUnsentResponse(context))
             {
-                await context.Response.BodyWriter.FlushAsync();
+                var body = context.Response.BodyWriter;
+                var bytes = body.UnflushedBytes;
+                await ResponseBudget.AwaitResponseAsync(body.FlushAsync().AsTask(), context, bytes);
             }
         }
         finally

@@ -7,20 +7,31 @@ namespace Raft.Server.Admission;
 
 /// <summary>
 /// A memory budget shared by all calls. A client, identified by its IP address, can reserve at most three quarters of the budget, so that
-/// it cannot starve other clients.
+/// it cannot starve other clients. Each client's waiting calls form a queue, and the queues take turns.
 /// </summary>
 internal sealed class MemoryBudget(long bytesMax)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, long> _clientBytes = [];
-    private TaskCompletionSource? _released;
+    private readonly Dictionary<IPAddress, LinkedListNode<LinkedList<Waiter>>> _queues = [];
+
+    /// <summary>The queues in the order of their turns. None is empty.</summary>
+    private readonly LinkedList<LinkedList<Waiter>> _turns = [];
+
+    /// <summary>Whether the call whose turn it is waits for the budget, rather than for its client's share. No new call may pass it.</summary>
+    private bool _isFull;
+
     private long _reservedBytes;
+    private long _releases;
 
     /// <summary>The memory that one client can reserve while other calls use the budget, in bytes.</summary>
     public long ClientBytesMax { get; } = bytesMax / 4 * 3;
 
     /// <summary>The total memory reserved by all calls, in bytes.</summary>
     public long ReservedBytes => Interlocked.Read(ref _reservedBytes);
+
+    /// <summary>How often calls have released memory. While this number grows, the queues move.</summary>
+    public long Releases => Interlocked.Read(ref _releases);
 
     /// <summary>The messages that hold memory of this budget until their clients read them.</summary>
     public PendingSends Sends { get; } = new();
@@ -29,56 +40,142 @@ internal sealed class MemoryBudget(long bytesMax)
     public Reservation CreateReservation(IPAddress? client, Holder? holder = null) => new(this, client ?? IPAddress.None, holder);
 
     /// <param name="client">The client that made the call.</param>
-    /// <param name="callBytes">The memory that the call has already reserved, in bytes.</param>
+    /// <param name="callBytes">The memory that the call has already reserved. Such a call has had its turn, and may grow.</param>
     /// <param name="bytes">The additional memory, in bytes.</param>
     internal bool TryReserve(IPAddress client, long callBytes, long bytes)
     {
         lock (_lock)
         {
-            // A call may exceed a limit if no other call counts towards that limit. Otherwise, an oversized call could never succeed.
-            var clientBytes = _clientBytes.GetValueOrDefault(client);
-            var fitsClient = clientBytes + bytes <= ClientBytesMax || clientBytes == callBytes;
-            var fitsBudget = _reservedBytes + bytes <= bytesMax;
-            var isOnlyCall = _reservedBytes == callBytes;
-            if (!(fitsBudget && fitsClient) && !isOnlyCall)
+            var mustQueue = callBytes == 0 && (_isFull || _queues.ContainsKey(client));
+            return !mustQueue && FitsClient(client, callBytes, bytes) && FitsBudget(callBytes, bytes) && Add(client, bytes);
+        }
+    }
+
+    /// <summary>Succeeds only if no call waits, and a quarter of the budget stays free.</summary>
+    internal bool TryReserveSpare(IPAddress client, long bytes)
+    {
+        lock (_lock)
+        {
+            return _turns.Count == 0 && _reservedBytes + bytes <= ClientBytesMax && Add(client, bytes);
+        }
+    }
+
+    /// <summary>Adds a call to its client's queue. The waiter's task completes when the memory has been reserved.</summary>
+    /// <inheritdoc cref="TryReserve" path="/param"/>
+    internal Waiter Enqueue(IPAddress client, long callBytes, long bytes)
+    {
+        lock (_lock)
+        {
+            if (!_queues.TryGetValue(client, out var queue))
+            {
+                _queues[client] = queue = _turns.AddLast([]);
+            }
+
+            var waiter = new Waiter(client, callBytes, bytes);
+            waiter.Place = queue.Value.AddLast(waiter);
+            AdmitWaiters();
+            return waiter;
+        }
+    }
+
+    /// <summary>Ends a wait. Returns false if the memory has already been reserved.</summary>
+    internal bool TryLeave(Waiter waiter)
+    {
+        lock (_lock)
+        {
+            if (waiter.Task.IsCompleted)
             {
                 return false;
             }
 
-            _clientBytes[client] = clientBytes + bytes;
-            _reservedBytes += bytes;
+            Remove(waiter);
+            AdmitWaiters();
             return true;
         }
     }
 
     internal void Release(IPAddress client, long bytes)
     {
-        TaskCompletionSource? released;
         lock (_lock)
         {
-            _reservedBytes -= bytes;
-            var remaining = _clientBytes[client] - bytes;
-            if (remaining == 0)
-            {
-                _clientBytes.Remove(client);
-            }
-            else
-            {
-                _clientBytes[client] = remaining;
-            }
-
-            (released, _released) = (_released, null);
+            _releases++;
+            Add(client, -bytes);
+            AdmitWaiters();
         }
-
-        released?.SetResult();
     }
 
-    /// <summary>Returns a task that completes when a call releases memory.</summary>
-    internal Task WaitForReleaseAsync()
+    // A call may exceed a limit if no other call counts towards that limit. Otherwise, an oversized call could never succeed.
+    private bool FitsClient(IPAddress client, long callBytes, long bytes) =>
+        _clientBytes.GetValueOrDefault(client) is var clientBytes && (clientBytes + bytes <= ClientBytesMax || clientBytes == callBytes);
+
+    private bool FitsBudget(long callBytes, long bytes) => _reservedBytes + bytes <= bytesMax || _reservedBytes == callBytes;
+
+    private bool Add(IPAddress client, long bytes)
     {
-        lock (_lock)
+        _reservedBytes += bytes;
+        if ((_clientBytes[client] = _clientBytes.GetValueOrDefault(client) + bytes) == 0)
         {
-            return (_released ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            _clientBytes.Remove(client);
         }
+
+        return true;
+    }
+
+    private void AdmitWaiters()
+    {
+        while (FindNextWaiter() is { } next)
+        {
+            if (!FitsBudget(next.CallBytes, next.Bytes))
+            {
+                _isFull = true;
+                return;
+            }
+
+            var queue = _queues[next.Client];
+            _turns.Remove(queue);
+            _turns.AddLast(queue);
+            Remove(next);
+            Add(next.Client, next.Bytes);
+            next.SetResult();
+        }
+
+        _isFull = false;
+    }
+
+    /// <summary>Skips the clients that have used up their share.</summary>
+    private Waiter? FindNextWaiter()
+    {
+        foreach (var queue in _turns)
+        {
+            if (queue.First!.Value is var first && FitsClient(first.Client, first.CallBytes, first.Bytes))
+            {
+                return first;
+            }
+        }
+
+        return null;
+    }
+
+    private void Remove(Waiter waiter)
+    {
+        var queue = _queues[waiter.Client];
+        queue.Value.Remove(waiter.Place!);
+        if (queue.Value.Count == 0)
+        {
+            _turns.Remove(queue);
+            _queues.Remove(waiter.Client);
+        }
+    }
+
+    internal sealed class Waiter(IPAddress client, long callBytes, long bytes)
+        : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public IPAddress Client => client;
+
+        public long CallBytes => callBytes;
+
+        public long Bytes => bytes;
+
+        public LinkedListNode<Waiter>? Place { get; set; }
     }
 }

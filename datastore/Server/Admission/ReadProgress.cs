@@ -6,7 +6,7 @@ using Raft.KeyValue.Ports;
 namespace Raft.Server.Admission;
 
 /// <summary>Tracks the cost of a running read and reserves memory as its response grows.</summary>
-internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, TimeProvider time) : IReadObserver
+internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, TimeProvider time, bool isExpensive) : IReadObserver
 {
     /// <summary>Estimated memory overhead per key-value pair, in bytes.</summary>
     public const int PartOverheadBytes = 128;
@@ -35,7 +35,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
     private int? _copies;
     private int _parts;
     private long _bytes;
-    private Reservation? _reservation;
+    private ResponseReservation? _reservation;
 
     /// <summary>The time of the first progress report of the current attempt. Waiting in a queue does not count.</summary>
     private long? _started;
@@ -44,11 +44,19 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
     private long _earlierBytes;
 
     /// <summary>Whether the read has exceeded the limits of a cheap read.</summary>
-    public bool IsExpensive { get; private set; }
+    public bool IsExpensive { get; private set; } = isExpensive;
+
+    /// <summary>Whether the memory is for the index of a list. It is held for as long as the list takes, so it is never short.</summary>
+    public bool IsIndex { get; set; }
 
     private long NeededBytes => _bytes * (_copies ??= ResponseBudget.GetCopies(context));
 
-    private long ReservedBytes => _reservation is null ? 0 : _reservation.Bytes - _earlierBytes;
+    private bool IsShort => !IsIndex && _bytes + (_earlierBytes / (_copies ?? 1)) <= budget.ShortBytesMax;
+
+    private long ReservedBytes => _reservation is null ? 0 : _reservation.ReadBytes - _earlierBytes;
+
+    /// <summary>Whether a response of this size can be produced on the thread pool.</summary>
+    public static bool IsCheap(int parts, long bytes) => parts < CheapPartsMax && bytes <= CheapBytesMax;
 
     /// <summary>Moves a long read to the background, and ends it there after its time limit.</summary>
     /// <inheritdoc cref="OnPart" path="/exception"/>
@@ -70,7 +78,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
     public void OnPart(int bytes)
     {
-        if (IsExpensive || _parts >= CheapPartsMax || _bytes > CheapBytesMax)
+        if (IsExpensive || !IsCheap(_parts, _bytes))
         {
             ContinueAsExpensive();
         }
@@ -93,7 +101,7 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
         }
 
         if (needed >= ResponseBudget.LargeBytes && needed > ReservedBytes
-            && !GetReservation().TryReserve(needed - ReservedBytes + StepBytes))
+            && !GetReservation().TryReserve(needed - ReservedBytes + StepBytes, IsShort))
         {
             throw new BudgetExceededException();
         }
@@ -111,13 +119,14 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
 
     /// <summary>
     /// Discards the partial response, then waits until enough memory can be reserved for a retry: 1.5 times the amount that the read has
-    /// needed so far. Returns false on timeout.
+    /// needed so far.
     /// </summary>
-    public ValueTask<bool> RestartWithReservationAsync(TimeSpan timeout)
+    /// <inheritdoc cref="ResponseBudget.AwaitTurnAsync" path="/exception"/>
+    public Task RestartWithReservationAsync()
     {
-        var bytes = NeededBytes + (NeededBytes / 2);
+        var (bytes, memory) = (NeededBytes + (NeededBytes / 2), GetReservation().ForRead(IsShort));
         Restart();
-        return GetReservation().ReserveAsync(bytes, timeout, time, _aborted);
+        return budget.AwaitTurnAsync(context, memory, bytes);
     }
 
     private void ContinueAsExpensive()
@@ -131,12 +140,12 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
         _aborted.ThrowIfCancellationRequested();
     }
 
-    private Reservation GetReservation()
+    private ResponseReservation GetReservation()
     {
         if (_reservation is null)
         {
-            _reservation = budget.GetReservation(context).Memory;
-            _earlierBytes = _reservation.Bytes;
+            _reservation = budget.GetReservation(context);
+            _earlierBytes = _reservation.ReadBytes;
         }
 
         return _reservation;

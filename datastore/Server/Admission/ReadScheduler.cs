@@ -18,13 +18,14 @@ internal sealed class ReadScheduler(
     /// <summary>Runs a read. The memory for its response stays reserved until the call completes.</summary>
     /// <param name="argument">The state passed to <paramref name="read"/>. This avoids allocating a closure for each call.</param>
     /// <param name="read">Produces the response, and reports to the observer. It may be called more than once.</param>
-    /// <exception cref="RpcException">RESOURCE_EXHAUSTED: the read exceeds its time limit or needs too much memory.</exception>
+    /// <param name="isExpensive">Whether to start in the background.</param>
+    /// <exception cref="RpcException">The read exceeds its time limit or its deadline, or needs too much memory.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
-    public async ValueTask<T> RunAsync<TArgument, T>(HttpContext context, TArgument argument, Func<TArgument, ReadProgress, T> read)
+    public async ValueTask<T> RunAsync<TArgument, T>(
+        HttpContext context, TArgument argument, Func<TArgument, ReadProgress, T> read, bool isExpensive = false)
     {
         context.RequestAborted.ThrowIfCancellationRequested();
-        var progress = new ReadProgress(budget, context, time);
-        var started = time.GetTimestamp();
+        var progress = new ReadProgress(budget, context, time, isExpensive);
         while (true)
         {
             try
@@ -47,30 +48,31 @@ internal sealed class ReadScheduler(
                 // deadlock.
             }
 
-            var remaining = ResponseBudget.Timeout - time.GetElapsedTime(started);
-            if (remaining <= TimeSpan.Zero || !await progress.RestartWithReservationAsync(remaining))
-            {
-                throw new RpcException(AdmissionErrors.NoMemoryForResponse);
-            }
+            await progress.RestartWithReservationAsync();
         }
     }
 
-    /// <summary>Runs the last steps of a read, in about their order. The read is not restarted from here on.</summary>
+    /// <summary>Runs the steps of a read whose memory is already reserved, in about their order.</summary>
     /// <param name="step">Gets the number of a step. It must be thread-safe, and take about a millisecond.</param>
+    /// <param name="isExpensive">Whether the steps run in the background. Otherwise, they run before this method returns.</param>
     /// <param name="getRequests">Returns the number of this member's writes and reads so far.</param>
-    public void RunSteps(ReadProgress progress, int count, Action<int> step, Func<long> getRequests)
+    public async Task RunStepsAsync(HttpContext context, int count, Action<int> step, bool isExpensive, Func<long> getRequests)
     {
-        if (progress.IsExpensive)
+        if (!isExpensive)
         {
-            var before = getRequests();
-            _expensive.Share(count, step, progress.OnWork, hasOtherClients: () => getRequests() != before);
+            for (var number = 0; number < count; number++)
+            {
+                step(number);
+            }
+
             return;
         }
 
-        for (var number = 0; number < count; number++)
+        await RunAsync(context, getRequests(), (before, progress) =>
         {
-            step(number);
-        }
+            _expensive.Share(count, step, progress.OnWork, hasOtherClients: () => getRequests() != before);
+            return true;
+        }, isExpensive);
     }
 
     /// <summary>Runs work that is known to be expensive. The caller reserves any memory that the result needs.</summary>

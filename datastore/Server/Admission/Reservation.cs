@@ -9,59 +9,57 @@ namespace Raft.Server.Admission;
 /// <param name="holder">The caller, if the memory is that of a response.</param>
 internal sealed class Reservation(MemoryBudget budget, IPAddress client, Holder? holder) : IDisposable
 {
-    /// <summary>How often a waiting call looks for streams that have stopped reading.</summary>
-    private static readonly TimeSpan StallCheckInterval = TimeSpan.FromMilliseconds(500);
+    /// <summary>How often a waiting call looks for clients that have stopped reading. A call that gets its turn sooner ends none.</summary>
+    public static readonly TimeSpan StallCheckInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The reserved memory in bytes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Reserves more memory if it is available. Always succeeds if no other call holds a reservation.</summary>
-    public bool TryReserve(long bytes)
-    {
-        if (bytes <= 0)
-        {
-            return true;
-        }
+    /// <summary>Reserves more memory if that needs no wait. Always succeeds if no other call holds a reservation.</summary>
+    public bool TryReserve(long bytes) => bytes <= 0 || (budget.TryReserve(client, Bytes, bytes) && Add(bytes));
 
-        if (!budget.TryReserve(client, Bytes, bytes))
-        {
-            return false;
-        }
+    /// <summary>Reserves more memory for something that the call can do without, if no other call is likely to miss it.</summary>
+    public bool TryReserveSpare(long bytes) => bytes <= 0 || (budget.TryReserveSpare(client, bytes) && Add(bytes));
 
-        Bytes += bytes;
-        holder?.Add(Resource.ResponseBytes, bytes);
-        return true;
-    }
-
-    /// <summary>Reserves more memory as soon as it is available. Returns false on timeout.</summary>
+    /// <summary>Reserves more memory when it is the call's turn. Returns false on timeout.</summary>
+    /// <param name="isTimeoutPerMove">Whether the timeout starts again whenever the queue moves.</param>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
-    public async ValueTask<bool> ReserveAsync(long bytes, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
+    public async ValueTask<bool> ReserveAsync(
+        long bytes, TimeSpan timeout, TimeProvider time, CancellationToken cancellation, bool isTimeoutPerMove = false)
     {
         if (TryReserve(bytes))
         {
             return true;
         }
 
-        using var expired = new CancellationTokenSource(timeout, time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(expired.Token, cancellation);
-        while (true)
+        var (started, releases) = (time.GetTimestamp(), budget.Releases);
+        var waiter = budget.Enqueue(client, Bytes, bytes);
+        while (!waiter.Task.IsCompleted && !cancellation.IsCancellationRequested && time.GetElapsedTime(started) < timeout)
         {
-            // Subscribe before trying again, so that a release right after a failed attempt is not missed.
-            var released = budget.WaitForReleaseAsync();
-            if (TryReserve(bytes))
+            await waiter.Task.WaitAsync(StallCheckInterval, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!waiter.Task.IsCompleted && !cancellation.IsCancellationRequested)
             {
-                return true;
+                budget.Sends.EndStalled(time);
             }
 
-            budget.Sends.EndStalled(time);
-            await released.WaitAsync(StallCheckInterval, time, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            cancellation.ThrowIfCancellationRequested();
-            if (expired.IsCancellationRequested)
+            if (isTimeoutPerMove && budget.Releases != releases)
             {
-                return false;
+                (started, releases) = (time.GetTimestamp(), budget.Releases);
             }
         }
+
+        if (!budget.TryLeave(waiter))
+        {
+            return Add(bytes);
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+        return false;
     }
+
+    /// <summary>Waits for a write that keeps this memory in use. See <see cref="PendingSends"/>.</summary>
+    public Task AwaitSendAsync(Task sending, HttpContext context, TimeSpan patience, TimeProvider time) =>
+        Bytes == 0 || sending.IsCompleted ? sending : budget.Sends.WaitAsync(sending, context, patience, time);
 
     /// <summary>Releases part of the reservation.</summary>
     public void Release(long bytes)
@@ -76,4 +74,11 @@ internal sealed class Reservation(MemoryBudget budget, IPAddress client, Holder?
 
     /// <summary>Releases the entire reservation.</summary>
     public void Dispose() => Release(Bytes);
+
+    private bool Add(long bytes)
+    {
+        Bytes += bytes;
+        holder?.Add(Resource.ResponseBytes, bytes);
+        return true;
+    }
 }

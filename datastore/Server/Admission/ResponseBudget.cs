@@ -7,9 +7,10 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Admission;
 
 /// <summary>
-/// Limits the memory held by large responses that clients have not received yet. Without this limit, clients that request a lot of data and
-/// never read it could exhaust memory. A call waits a few seconds for memory before it is rejected.
+/// Limits the memory held by responses that clients have not received yet. Without this limit, clients that request a lot of data and never
+/// read it could exhaust memory. Each kind of response has its own budget, so that one kind cannot keep another waiting.
 /// </summary>
+/// <param name="bytesMax">The memory for all responses to reads.</param>
 internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long singleBytesMax = int.MaxValue)
 {
     /// <summary>
@@ -17,45 +18,66 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     /// </summary>
     public const int LargeBytes = 16 * 1024;
 
-    /// <summary>
-    /// Maximum time that a call waits for memory. This is long enough for most in-flight responses to be sent and release their memory.
-    /// </summary>
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    /// <summary>Maximum time that the response to a write waits for memory. It already exists, and takes memory while it waits.</summary>
+    public static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>A read without a deadline fails if its queue has not moved for this long.</summary>
+    public static readonly TimeSpan StandstillMax = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// The memory needed for a JSON gateway response, as a multiple of the protobuf message size. The factor accounts for the message
-    /// on both sides of the in-process call, the JSON, and the output buffers.
+    /// The time in which a client must take some of a response while other calls wait. It is long because a slow client's socket accepts
+    /// data in bursts of megabytes.
+    /// </summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// The memory needed for a JSON gateway response that is converted as a whole, as a multiple of the protobuf message size. The factor
+    /// accounts for the message on both sides of the in-process call, the JSON, and the output buffers.
     /// </summary>
     private const int JsonCopies = 7;
 
     /// <summary>Responses below this size never need a reservation, even if they are converted to JSON.</summary>
     public const int SmallBytes = LargeBytes / JsonCopies;
 
-    private readonly MemoryBudget _budget = new(bytesMax);
+    /// <summary>A response that is sent as a whole shows no progress, so its client gets a further second for each of these.</summary>
+    private const int SlowBytesPerSecond = 128 * 1024;
 
-    /// <summary>
-    /// A separate budget for write responses, so that a client that never reads its responses cannot delay them. The largest write
-    /// responses use the main budget instead.
-    /// </summary>
+    /// <summary>Holds the largest responses, large events, the indexes of sorted lists, and what lists read ahead.</summary>
+    private readonly MemoryBudget _mainBudget = new(bytesMax / 2);
+
+    /// <summary>Holds responses of up to <see cref="ShortBytesMax"/>, such as a single value.</summary>
+    private readonly MemoryBudget _shortBudget = new(bytesMax / 4);
+
+    /// <summary>Holds the one part that each long list is sending. Its holders never wait for memory, so its queue keeps moving.</summary>
+    private readonly MemoryBudget _partBudget = new(bytesMax / 4);
+
+    /// <summary>Holds the responses to writes. The largest ones use the main budget instead.</summary>
     private readonly MemoryBudget _writeBudget = new(bytesMax / 2);
 
     private readonly long _waitingBytesMax = bytesMax;
     private long _waitingBytes;
 
-    /// <summary>The maximum size of one response to a read, in bytes.</summary>
+    /// <summary>The size up to which a response to a read is short, in bytes.</summary>
+    public long ShortBytesMax { get; } = Math.Min(2 << 20, bytesMax / 8);
+
+    /// <summary>The maximum size of a response to a read that is held as a whole, in bytes.</summary>
     public long SingleBytesMax => singleBytesMax;
 
     /// <summary>The total memory reserved for all responses, in bytes.</summary>
-    public long ReservedBytes => _budget.ReservedBytes + _writeBudget.ReservedBytes;
+    public long ReservedBytes =>
+        _mainBudget.ReservedBytes + _shortBudget.ReservedBytes + _partBudget.ReservedBytes + _writeBudget.ReservedBytes;
 
     /// <summary>Whether a large response has been written but not sent yet.</summary>
     public static bool HasLargeUnsentResponse(HttpContext context) =>
-        context.Features.Get<UnsentRange>() is { } range
-            ? range.Bytes >= LargeBytes || !range.Writing.IsCompletedSuccessfully
-            : context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: >= LargeBytes };
+        context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: >= LargeBytes };
 
     /// <summary>Returns the memory that this call's response needs, as a multiple of the response size.</summary>
     public static int GetCopies(HttpContext context) => context.Features.Get<ResponseReservation>()?.Copies ?? 1;
+
+    /// <summary>Waits until a whole response has been sent. The call ends if it stalls while other calls wait for memory.</summary>
+    public static Task AwaitResponseAsync(Task sending, HttpContext context, long bytes) =>
+        context.Features.Get<ResponseReservation>()?.AwaitSendAsync(sending, Patience + TimeSpan.FromSeconds(bytes / SlowBytesPerSecond))
+        ?? sending;
 
     /// <summary>
     /// Declares that the response of this call will be converted to JSON. The call reserves memory for all copies in one step, because
@@ -67,6 +89,10 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     public ResponseReservation GetReservation(HttpContext context) =>
         context.Features.Get<ResponseReservation>() ?? Create(context, copies: 1);
 
+    /// <summary>Creates the reservations for the part that a list is sending, and for those that it reads ahead.</summary>
+    public (Reservation Turn, Reservation Spare) CreateListReservations(HttpContext context, bool isShort) =>
+        (Open(isShort ? _shortBudget : _partBudget, context), Open(_mainBudget, context));
+
     /// <summary>Reserves memory for a response until the call completes.</summary>
     /// <param name="bytes">The size of the response.</param>
     /// <param name="isWrite">Whether the call has changed the store. If so, the error must not suggest that the call was rejected.</param>
@@ -76,31 +102,54 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
 
     /// <summary>Reserves memory for the response to a read if it is available now.</summary>
     public bool TryReserve(HttpContext context, long bytes) =>
-        IsSmall(context, bytes) || GetReservation(context).Memory.TryReserve(bytes * GetCopies(context));
+        IsSmall(context, bytes) || GetReservation(context).TryReserve(bytes * GetCopies(context), IsShort(context, bytes));
+
+    /// <summary>Whether a further response of this size leaves the call within <see cref="ShortBytesMax"/>.</summary>
+    public bool IsShort(HttpContext context, long bytes) =>
+        GetReservation(context) is var reservation && (reservation.ReadBytes / reservation.Copies) + bytes <= ShortBytesMax;
 
     /// <summary>Reserves memory for a response unless the call already did so when it read the store.</summary>
     /// <exception cref="RpcException">There is not enough memory: RESOURCE_EXHAUSTED, or ALREADY_EXISTS for a write.</exception>
     public ValueTask EnsureReservedAsync(HttpContext context, long bytes, bool isWrite) =>
-        context.Features.Get<ResponseReservation>() is { Memory.Bytes: > 0 } or { WriteMemory.Bytes: > 0 }
+        context.Features.Get<ResponseReservation>() is { ReadBytes: > 0 } or { Write.Bytes: > 0 }
             ? default
             : ReserveAsync(context, bytes, isWrite);
 
-    /// <summary>Reserves memory for a single stream message. The caller disposes the reservation when the message has been sent.</summary>
-    /// <param name="timeout">How long to wait for memory. The default is <see cref="Timeout"/>.</param>
-    /// <exception cref="RpcException">RESOURCE_EXHAUSTED: there is not enough memory.</exception>
-    public async ValueTask<Reservation> ReserveMessageAsync(HttpContext context, long bytes, TimeSpan? timeout = null)
+    /// <summary>Waits for a read's turn: until its deadline, or without one, for as long as the queue moves.</summary>
+    /// <exception cref="RpcException">DEADLINE_EXCEEDED, or RESOURCE_EXHAUSTED if the queue stands still.</exception>
+    /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
+    public async Task AwaitTurnAsync(HttpContext context, Reservation memory, long bytes)
     {
-        var reservation = _budget.CreateReservation(context.Connection.RemoteIpAddress, ConnectionAccount.FindHolder(context));
-        return await reservation.ReserveAsync(bytes * GetCopies(context), timeout ?? Timeout, time, context.RequestAborted)
+        var deadline = CallDeadline.Of(context);
+        var timeout = deadline.Timeout is null ? StandstillMax : TimeSpan.MaxValue;
+        if (!await deadline.WaitAsync(ended => memory.ReserveAsync(bytes, timeout, time, ended, isTimeoutPerMove: true)))
+        {
+            throw new RpcException(AdmissionErrors.NoMemoryForResponse);
+        }
+    }
+
+    /// <summary>Reserves memory for a single stream message. The caller disposes the reservation when the message has been sent.</summary>
+    /// <exception cref="RpcException">RESOURCE_EXHAUSTED: there is not enough memory.</exception>
+    public async ValueTask<Reservation> ReserveMessageAsync(HttpContext context, long bytes, TimeSpan timeout)
+    {
+        var reservation = Open(_mainBudget, context);
+        return await reservation.ReserveAsync(bytes * GetCopies(context), timeout, time, context.RequestAborted)
             ? reservation
             : throw new RpcException(AdmissionErrors.NoMemoryForResponse);
     }
 
-    /// <summary>Waits until a stream message has been sent. The stream ends if it stalls while other calls wait for memory.</summary>
-    public Task AwaitSendAsync(Task sending, HttpContext context, long bytes) =>
-        sending.IsCompleted || IsSmall(context, bytes) ? sending : _budget.Sends.WaitAsync(sending, context, bytes, time);
+    /// <summary>
+    /// Waits until an event has been sent. The stream ends if that takes three seconds, and one per MiB, while other calls wait for memory.
+    /// That is less than <see cref="Patience"/>, because its client can resume it without loss.
+    /// </summary>
+    public Task AwaitSendAsync(Task sending, HttpContext context, long bytes) => sending.IsCompleted || IsSmall(context, bytes)
+        ? sending
+        : _mainBudget.Sends.WaitAsync(sending, context, TimeSpan.FromSeconds(3 + (bytes >> 20)), time);
 
     private static bool IsSmall(HttpContext context, long bytes) => bytes < SmallBytes || bytes * GetCopies(context) < LargeBytes;
+
+    private static Reservation Open(MemoryBudget budget, HttpContext context) =>
+        budget.CreateReservation(context.Connection.RemoteIpAddress, ConnectionAccount.FindHolder(context));
 
     private async ValueTask ReserveLargeAsync(HttpContext context, long bytes, bool isWrite)
     {
@@ -108,12 +157,18 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
         var totalBytes = bytes * reservation.Copies;
 
         // A write transaction can include a large range. Its response must not occupy the whole budget for writes.
-        var memory = isWrite && totalBytes <= _writeBudget.ClientBytesMax ? reservation.WriteMemory : reservation.Memory;
+        var memory = !isWrite ? reservation.ForRead(IsShort(context, bytes))
+            : totalBytes <= _writeBudget.ClientBytesMax ? reservation.Write
+            : reservation.Main;
         try
         {
             // The response already exists, so the waiting ones must be limited too. The first may always wait.
             var mayWait = Interlocked.Add(ref _waitingBytes, bytes) - bytes < _waitingBytesMax;
-            if (!(mayWait ? await memory.ReserveAsync(totalBytes, Timeout, time, context.RequestAborted) : memory.TryReserve(totalBytes)))
+            if (mayWait && !isWrite)
+            {
+                await AwaitTurnAsync(context, memory, totalBytes);
+            }
+            else if (!await memory.ReserveAsync(totalBytes, mayWait ? WriteTimeout : TimeSpan.Zero, time, context.RequestAborted))
             {
                 throw new RpcException(isWrite ? AdmissionErrors.NoMemoryForWriteResponse(bytes) : AdmissionErrors.NoMemoryForResponse);
             }
@@ -126,21 +181,10 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
 
     private ResponseReservation Create(HttpContext context, int copies)
     {
-        var (client, holder) = (context.Connection.RemoteIpAddress, ConnectionAccount.FindHolder(context));
         var reservation = new ResponseReservation(
-            _budget.CreateReservation(client, holder), _writeBudget.CreateReservation(client, holder), copies);
+            Open(_shortBudget, context), Open(_mainBudget, context), Open(_writeBudget, context), copies, context, time);
         context.Features.Set(reservation);
-        context.Response.RegisterForDispose(reservation.Memory);
-        context.Response.RegisterForDispose(reservation.WriteMemory);
+        context.Response.RegisterForDispose(reservation);
         return reservation;
     }
 }
-
-/// <summary>
-/// The memory reserved for a call's response, stored as an <see cref="HttpContext"/> feature. It is created on demand, so gRPC calls with
-/// small responses do not have this feature.
-/// </summary>
-/// <param name="Memory">The memory reserved for the results of reads.</param>
-/// <param name="WriteMemory">The memory reserved for the results of writes.</param>
-/// <param name="Copies">The memory that the response needs, as a multiple of its size.</param>
-internal sealed record ResponseReservation(Reservation Memory, Reservation WriteMemory, int Copies);

@@ -87,7 +87,11 @@ internal static class GatewayEndpoints
         var method = target.Method;
         using var reservation = requests.CreateReservation(context);
         using var body = requests.CreateBodyReader(context, reservation, method.IsClientStreaming);
-        responses.UseJson(context);
+        if (!target.IsRange)
+        {
+            responses.UseJson(context);
+        }
+
         try
         {
             var values = GatewayJson.ReadValuesAsync(body, method.InputType, options.MaxRequestBytes * JsonOverhead);
@@ -120,11 +124,11 @@ internal static class GatewayEndpoints
         // As in etcd, the rest of the body is ignored, and an empty body is an empty request.
         var json = await values.FirstOrDefaultAsync() ?? new(new("{}"u8.ToArray()), target.Method.InputType);
         target = target.For(json.Text);
-        await using var call = new LocalCall(context, target.Endpoint, target.Path);
+        await using var call = new LocalCall(context, target.Endpoint, target.Path, target.IsRange ? new JsonListWriter(context) : null);
         await call.SendAsync(json.ToMessage(target.Method.InputType));
         call.EndSending();
-        await (target.Method.IsServerStreaming
-            ? RespondWithStreamAsync(context, target.Method, call, Task.CompletedTask)
+        await (target.IsRange ? call.NextAsync(target.Method.OutputType.Parser) // waits until the writer has sent the response
+            : target.Method.IsServerStreaming ? RespondWithStreamAsync(context, target.Method, call, Task.CompletedTask)
             : RespondAsync(context, responses, target.Method, call));
     }
 
@@ -173,7 +177,8 @@ internal static class GatewayEndpoints
         var response = await call.NextAsync(method.OutputType.Parser)
             ?? throw new RpcException(new Status(StatusCode.Internal, $"raftserver: {method.Name} returned no response"));
         await responses.EnsureReservedAsync(context, response.CalculateSize(), GatewayRoutes.MayWrite(method));
-        await WriteAsync(context, method, await FormatAsync(context, response, isStreamed: false));
+        var json = await FormatAsync(context, response, isStreamed: false);
+        await ResponseBudget.AwaitResponseAsync(WriteAsync(context, method, json), context, json.Length);
     }
 
     private static async Task RespondWithStreamAsync(HttpContext context, MethodDescriptor method, LocalCall call, Task sending)

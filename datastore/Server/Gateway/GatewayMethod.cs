@@ -11,6 +11,9 @@ internal sealed class GatewayMethod(MethodDescriptor method, IServiceProvider se
 
     public string Path { get; } = $"/{method.Service.FullName}/{method.Name}";
 
+    /// <summary>Whether the method sends its response in parts, through a <see cref="JsonListWriter"/>.</summary>
+    public bool IsRange => method.InputType == Protocol.Etcd.RangeRequest.Descriptor;
+
     /// <summary>The endpoint. It is looked up on first use, when all endpoints have been registered.</summary>
     public Endpoint Endpoint => field ??= services.GetRequiredService<EndpointDataSource>().Endpoints
         .OfType<RouteEndpoint>()

@@ -67,6 +67,9 @@ internal sealed class GatewayWebSocket : IRequestBodyPipeFeature
     public async Task SendAsync(ReadOnlyMemory<byte> json) =>
         await _socket.SendAsync(json, WebSocketMessageType.Text, endOfMessage: true, _disconnected);
 
+    public ValueTask SendPartAsync(ReadOnlyMemory<byte> json, bool isLast, CancellationToken aborted) =>
+        _socket.SendAsync(json, WebSocketMessageType.Text, endOfMessage: isLast, aborted);
+
     private static bool IsDisconnect(Exception error) => error is WebSocketException or IOException or OperationCanceledException;
 
     private async Task CloseOutputAsync() => await _socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, _disconnected);

@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Accounting;
 using Raft.Server.Admission;
+using Raft.Server.Lists;
 using Raft.Server.Metrics;
 using Raft.Server.Rpc;
 
@@ -37,7 +38,8 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
     /// <param name="outer">The originating HTTP request.</param>
     /// <param name="endpoint">The endpoint of the method.</param>
     /// <param name="path">The path of the method.</param>
-    public LocalCall(HttpContext outer, Endpoint endpoint, string path)
+    /// <param name="list">Receives the response to a range, in place of the call's own response.</param>
+    public LocalCall(HttpContext outer, Endpoint endpoint, string path, ListWriter? list = null)
     {
         _aborted = CancellationTokenSource.CreateLinkedTokenSource(outer.RequestAborted);
         RequestAborted = _aborted.Token;
@@ -58,6 +60,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         features.Set(outer.Features.Get<Holder>());
         features.Set(outer.Features.Get<Reservation>());
         features.Set(outer.Features.Get<ResponseReservation>());
+        features.Set(list);
         features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(_response.Writer.AsStream()));
         features.Set<IHttpResponseTrailersFeature>(this);
         features.Set<IHttpRequestLifetimeFeature>(this);

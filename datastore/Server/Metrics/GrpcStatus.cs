@@ -37,8 +37,7 @@ internal static class GrpcStatus
 
     /// <summary>Returns the size of a unary response message, which gRPC leaves in the output buffer.</summary>
     public static long UnsentMessageBytes(HttpContext context) =>
-        context.Features.Get<UnsentRange>()?.Bytes
-        ?? (context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > MessageFrame.PrefixBytes and var bytes }
+        context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > MessageFrame.PrefixBytes and var bytes }
             ? bytes - MessageFrame.PrefixBytes
-            : 0);
+            : 0;
 }

@@ -3,6 +3,7 @@
 using System.Diagnostics;
 using Grpc.Core;
 using Raft.Metrics;
+using Raft.Server.Rpc;
 
 namespace Raft.Server.Metrics;
 
@@ -60,7 +61,9 @@ internal sealed class MethodMetrics
         var responseBytes = 0L;
         if (_isUnary && code == StatusCode.OK)
         {
-            Sent(responseBytes = GrpcStatus.UnsentMessageBytes(context));
+            var list = context.Features.Get<SentList>();
+            Sent(responseBytes = list?.Bytes ?? GrpcStatus.UnsentMessageBytes(context));
+            duration -= list?.ClientTime ?? TimeSpan.Zero;
         }
         else if (code is StatusCode.OK or StatusCode.Cancelled or StatusCode.Unknown or StatusCode.Internal
             && context.RequestAborted.IsCancellationRequested)

@@ -57,6 +57,17 @@ internal sealed class CallDeadline : ICaller
     /// <inheritdoc cref="Of(HttpContext)"/>
     public static CallDeadline Of(ServerCallContext context) => Of(context.GetHttpContext());
 
+    /// <summary>
+    /// Middleware for a method that writes its response itself, and enforces its own deadline. gRPC for ASP.NET Core would complete the
+    /// response from a timer, possibly during a write.
+    /// </summary>
+    public static Task HideFromGrpcAsync(HttpContext context, RequestDelegate next)
+    {
+        Of(context);
+        context.Request.Headers.GrpcTimeout = default;
+        return next(context);
+    }
+
     /// <summary>Parses a value such as <c>300m</c> for 300 milliseconds. Returns null if it is invalid or out of range.</summary>
     public static TimeSpan? Parse(string text)
     {

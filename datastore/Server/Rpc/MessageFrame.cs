@@ -4,6 +4,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Google.Protobuf;
+using Grpc.Core;
 
 namespace Raft.Server.Rpc;
 
@@ -51,6 +52,22 @@ internal static class MessageFrame
         FormatPrefix(frame, bytes);
         message.WriteTo(frame.Slice(PrefixBytes, bytes));
         writer.Advance(PrefixBytes + bytes);
+    }
+
+    /// <summary>Writes a piece of a message into one buffer, instead of many of Kestrel's small ones.</summary>
+    public static void WriteWhole(PipeWriter writer, ReadOnlySpan<byte> bytes)
+    {
+        bytes.CopyTo(writer.GetSpan(bytes.Length));
+        writer.Advance(bytes.Length);
+    }
+
+    /// <exception cref="RpcException">The client has left.</exception>
+    public static async Task FlushAsync(PipeWriter writer)
+    {
+        if (await writer.FlushAsync() is { IsCompleted: true } or { IsCanceled: true })
+        {
+            throw RpcErrors.Canceled();
+        }
     }
 
     public static void FormatPrefix(Span<byte> prefix, int bytes)

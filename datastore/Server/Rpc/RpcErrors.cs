@@ -37,6 +37,11 @@ internal static class RpcErrors
     public static RpcException Fenced() =>
         new(new Status(StatusCode.Unavailable, "raftserver: this member belongs to a cluster that a recovery has replaced"));
 
+    /// <summary>The error of a list whose member has been restarted with another store.</summary>
+    public static RpcException StoreClosed() => new(new Status(StatusCode.Unavailable, "raftserver: this member has closed its store"));
+
+    public static RpcException Canceled() => new(new Status(StatusCode.Cancelled, "raftserver: the client has canceled the call"));
+
     /// <exception cref="RpcException">The store returned an error.</exception>
     public static void ThrowIfError(StoreError? error)
     {

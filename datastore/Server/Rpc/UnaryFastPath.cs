@@ -4,7 +4,6 @@ using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
-using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Rpc;
 
@@ -12,12 +11,14 @@ namespace Raft.Server.Rpc;
 /// Serves the common form of a unary call: a single uncompressed message that has been fully received. All other requests pass through to
 /// gRPC for ASP.NET Core, which responds in the same way at a higher cost (see <c>docs/decisions/README.md</c>).
 /// </summary>
-/// <param name="handler">Implements the method. Its task may fail only with an <see cref="RpcException"/>.</param>
+/// <param name="handler">
+/// Implements the method, and returns a message or a <see cref="ResponseInParts"/>. It may fail only with an <see cref="RpcException"/>.
+/// </param>
 /// <param name="bytesMax">The maximum size of a request, in bytes.</param>
 internal sealed class UnaryFastPath<TRequest, TResponse>(
     MessageParser<TRequest> parser, Func<TRequest, HttpContext, Task<TResponse>> handler, int bytesMax, TimeProvider time) : IMiddleware
     where TRequest : class, IMessage<TRequest>
-    where TResponse : class, IMessage
+    where TResponse : class
 {
     /// <summary>The HTTP/2 error code CANCEL (RFC 9113, section 7).</summary>
     private const int Cancel = 8;
@@ -70,23 +71,17 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
 
         try
         {
-            var message = await call;
-            var response = context.Response;
-            response.Headers.ContentType = EarlyRejection.ContentType;
-            await response.StartAsync();
-            var bytes = message.CalculateSize();
-            if (message is RangeResponse { Kvs.Count: 0 } head && context.Features.Get<ListTransfer>() is { } list)
+            var result = await call;
+            if (result is ResponseInParts parts)
             {
-                context.Features.Set(list.StartSending(response.BodyWriter, head));
-                await list.Reading;
-            }
-            else if (bytes > UnsentRange.WholeBytesMax && message is RangeResponse range)
-            {
-                context.Features.Set(UnsentRange.Start(response.BodyWriter, range, bytes));
+                await parts.SendAsync();
             }
             else
             {
-                MessageFrame.Write(response.BodyWriter, message, bytes);
+                var (response, message) = (context.Response, (IMessage)result);
+                response.Headers.ContentType = EarlyRejection.ContentType;
+                await response.StartAsync();
+                MessageFrame.Write(response.BodyWriter, message, message.CalculateSize());
             }
 
             context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers.GrpcStatus = "0";
@@ -124,10 +119,9 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
         {
             // The handler still uses the context and must count towards the admission limits until it returns.
             await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (context.Features.Get<ListTransfer>() is { } list)
-            {
-                await list.Reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
         }
     }
 }
+
+/// <summary>A response that writes itself, and enforces the deadline from then on. Until it is sent, it holds nothing.</summary>
+internal sealed record ResponseInParts(Func<Task> SendAsync);

@@ -11,11 +11,12 @@ namespace Raft.Server.Services;
 internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> logger)
 {
     /// <param name="error">Any exception except an <see cref="RpcException"/>.</param>
-    public RpcException Convert(Exception error, ServerCallContext context) => Convert(error, context.Method, context.CancellationToken);
+    public RpcException Convert(Exception error, ServerCallContext context) =>
+        Convert(error, context.Method, context.CancellationToken.IsCancellationRequested || HasLeft(context.GetHttpContext()));
 
     /// <inheritdoc cref="Convert(Exception, ServerCallContext)"/>
     public RpcException Convert(Exception error, HttpContext context) =>
-        Convert(error, context.Request.Path.Value!, context.RequestAborted);
+        Convert(error, context.Request.Path.Value!, HasLeft(context));
 
     /// <summary>Awaits a call and converts any exception to a gRPC error. Does not allocate if the call has already succeeded.</summary>
     public Task<T> ConvertAsync<T>(Task<T> call, ServerCallContext context)
@@ -35,7 +36,11 @@ internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> lo
         }
     }
 
-    private RpcException Convert(Exception error, string method, CancellationToken cancellation)
+    /// <summary>At a deadline, gRPC completes the response before it cancels the call, so a write in between fails in odd ways.</summary>
+    private static bool HasLeft(HttpContext context) =>
+        context.RequestAborted.IsCancellationRequested || context.Features.Get<CallDeadline>() is { HasLeft: true };
+
+    private RpcException Convert(Exception error, string method, bool hasClientLeft)
     {
         // Some clients resend after Unavailable, and even after Unknown. The next member would then apply the write a second time.
         if (error is RequestRejectedException { IsDefiniteError: false, Error: { Kind: NodeErrorKind.Unavailable } cause }
@@ -50,9 +55,9 @@ internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> lo
             return rejection;
         }
 
-        if (cancellation.IsCancellationRequested)
+        if (hasClientLeft)
         {
-            return new RpcException(new Status(StatusCode.Cancelled, "raftserver: the client has canceled the call"));
+            return RpcErrors.Canceled();
         }
 
         logger.CallFailed(method, error);

@@ -13,6 +13,7 @@ using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
+using Raft.Server.Lists;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -29,23 +30,26 @@ internal sealed class KvService(
     WriteGate writes, ErrorConverter errors, TimeProvider time)
     : KV.KVBase
 {
-    /// <summary>The page size for RangeStream responses, in bytes. It equals the default maximum request size.</summary>
-    private const int PageBytes = RequestValidator.DefaultMaxRequestBytes;
+    /// <summary>Serves the JSON gateway, locks and elections, and the rare clients that miss the fast path.</summary>
+    public override async Task<RangeResponse> Range(RangeRequest request, ServerCallContext context)
+    {
+        var http = context.GetHttpContext();
+        var response = await RangeAsync(request, http, http.Features.Get<ListWriter>());
+        if (response is not ResponseInParts list)
+        {
+            return (RangeResponse)response;
+        }
 
-    public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context) =>
-        RangeAsync(request, context.GetHttpContext(), isFastPath: false);
+        await list.SendAsync();
+        return new();
+    }
 
     public override async Task RangeStream(
         RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
     {
-        try
-        {
-            await StreamAsync(request, responseStream.Counted(context), context);
-        }
-        catch (Exception error) when (error is not RpcException)
-        {
-            throw errors.Convert(error, context);
-        }
+        var http = context.GetHttpContext();
+        var writer = new StreamListWriter(http, http.RequestServices.GetRequiredService<GrpcMetrics>().Find(http));
+        await ((ResponseInParts)await RangeAsync(request, http, writer)).SendAsync();
     }
 
     public override Task<PutResponse> Put(PutRequest request, ServerCallContext context) => PutAsync(request, context.GetHttpContext());
@@ -64,7 +68,8 @@ internal sealed class KvService(
     /// <summary>Returns the fast path for a frequently called method, or null for any other method.</summary>
     public IMiddleware? FindFastPath(IMethod method) => method.FullName switch
     {
-        "/etcdserverpb.KV/Range" => CreateFastPath(RangeRequest.Parser, (request, call) => RangeAsync(request, call, isFastPath: true)),
+        "/etcdserverpb.KV/Range" => CreateFastPath(
+            RangeRequest.Parser, (request, call) => RangeAsync(request, call, request.RangeEnd.IsEmpty ? null : new UnaryListWriter(call))),
         "/etcdserverpb.KV/Put" => CreateFastPath(PutRequest.Parser, PutAsync),
         "/etcdserverpb.KV/DeleteRange" => CreateFastPath(DeleteRangeRequest.Parser, DeleteRangeAsync),
         "/etcdserverpb.KV/Txn" => CreateFastPath(TxnRequest.Parser, TxnAsync),
@@ -74,7 +79,7 @@ internal sealed class KvService(
     private UnaryFastPath<TRequest, TResponse> CreateFastPath<TRequest, TResponse>(
         MessageParser<TRequest> parser, Func<TRequest, HttpContext, Task<TResponse>> handler)
         where TRequest : class, IMessage<TRequest>
-        where TResponse : class, IMessage =>
+        where TResponse : class =>
         new(parser, handler, options.ReceivedBytesMax, time);
 
     private Task<PutResponse> PutAsync(PutRequest request, HttpContext context) =>
@@ -91,7 +96,8 @@ internal sealed class KvService(
             : WriteAsync<TxnResponse>(context, request, invalid, new Command { Txn = request });
     }
 
-    private async Task<RangeResponse> RangeAsync(RangeRequest request, HttpContext context, bool isFastPath)
+    /// <summary>Returns a <see cref="ResponseInParts"/> if there is a writer, and otherwise the whole response.</summary>
+    private async Task<object> RangeAsync(RangeRequest request, HttpContext context, ListWriter? writer)
     {
         try
         {
@@ -103,13 +109,9 @@ internal sealed class KvService(
             RequireServing(member, request.Serializable);
             call.Enter(CallPhase.Reading);
             var identity = await callers.AuthenticateAsync(member, context);
-
-            // A damaged member reads before it sends. Otherwise, each retry of a failing list would transfer a whole response.
-            if (isFastPath && RequestShape.IsList(request) && !member.Store.Damage.IsFound)
+            if (writer is not null)
             {
-                var list = new ListTransfer();
-                context.Features.Set(list);
-                return await list.FollowAsync(ListAsync(member, request, identity, list, context));
+                return CreateList(member, request, identity, writer, context);
             }
 
             var response = (request.RangeEnd.IsEmpty ? TryReadKey(member, request, identity, context) : null) ?? await reads.RunAsync(
@@ -123,55 +125,35 @@ internal sealed class KvService(
         }
     }
 
-    /// <summary>Scans the keys of a list, and then reads its large values, which the fast path sends in the meantime.</summary>
-    private async Task ListAsync(RunningMember member, RangeRequest request, AuthIdentity? identity, ListTransfer list, HttpContext context)
+    private ResponseInParts CreateList(
+        RunningMember member, RangeRequest request, AuthIdentity? identity, ListWriter writer, HttpContext context) => new(async () =>
     {
         try
         {
-            await reads.RunAsync(context, request, (range, progress) =>
+            // A damaged member reads before it sends. Otherwise, each retry of a failing list would transfer a whole response.
+            if (member.Store.Damage.IsFound)
             {
-                using var view = member.Node.Store.OpenView();
-                var (result, parts) = view.List(range, identity, progress);
-                var response = Complete(member, result);
-                var unfilled = list.Begin(response, parts);
-                reads.RunSteps(progress, unfilled.Length, Fill, () => member.Requests);
-                return response;
+                await CreateSender(member, request, identity, new DiscardingWriter(), context).SendAsync();
+            }
 
-                void Fill(int step)
-                {
-                    view.Fill(parts[unfilled[step]], response.Count);
-                    list.ReportFilled(unfilled[step]);
-                }
-            });
+            var sender = CreateSender(member, request, identity, writer, context);
+            await sender.SendAsync();
+            member.Node.Store.Operations.Count(new RangeResponse());
+            context.Features.Set(new SentList(sender.SentBytes, sender.ClientTime));
+            CallRecord.Of(context).EndReading(sender.ClientTime);
         }
         catch (Exception error) when (error is not RpcException)
         {
             throw errors.Convert(error, context);
         }
-    }
+    });
 
-    private async Task StreamAsync(RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
+    private ListSender CreateSender(
+        RunningMember member, RangeRequest request, AuthIdentity? identity, ListWriter writer, HttpContext context)
     {
-        var http = context.GetHttpContext();
-        var call = CallRecord.Begin(http, request, CallPhase.Other);
-        SessionMetadata.Check(http);
-        var member = Open(http, request.Serializable);
-        RpcErrors.ThrowIfError(RequestValidator.Validate(request));
-        await AwaitReadBarrierAsync(member, request.Serializable, http);
-        RequireServing(member, request.Serializable);
-        var identity = await callers.AuthenticateAsync(member, http);
-        var pages = new RangePages(request, PageBytes);
-        while (!pages.IsComplete)
-        {
-            // An unpaginated response has no size limit, so the scheduler reserves memory for it as it grows.
-            using var reservation = pages.IsOnePage ? null : await responses.ReserveMessageAsync(http, PageBytes);
-            var page = await reads.RunAsync(
-                http, (member, pages, identity), static (read, report) => NextPage(read.member, read.pages, read.identity, report));
-            var bytes = page.CalculateSize();
-            call.Bytes += bytes;
-            var sending = responseStream.WriteAsync(new() { RangeResponse = page }, context.CancellationToken);
-            await responses.AwaitSendAsync(sending, http, bytes);
-        }
+        var list = new RangeList(
+            () => host.Require() == member ? member.Node.Store.OpenView() : throw RpcErrors.StoreClosed(), request, identity);
+        return new(new(list, member.CompleteHeader, () => member.Requests, host.Stopping), writer, context, responses, reads, time);
     }
 
     private async Task<TxnResponse> ReadAsync(TxnRequest request, HttpContext context)
@@ -258,19 +240,6 @@ internal sealed class KvService(
     {
         using var view = member.Node.Store.OpenView();
         return member.CompleteHeader(Complete(member, view.Txn(request, identity, report)));
-    }
-
-    private static RangeResponse NextPage(RunningMember member, RangePages pages, AuthIdentity? identity, IReadObserver report)
-    {
-        using var view = member.Node.Store.OpenView();
-        var page = pages.Next(view, identity, report);
-        RpcErrors.ThrowIfError(page.Error);
-        if (page.Response!.Header is { } header)
-        {
-            page.Response.Header = member.CompleteHeader(header);
-        }
-
-        return page.Response;
     }
 
     /// <summary>

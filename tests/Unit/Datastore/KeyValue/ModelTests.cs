@@ -102,35 +102,6 @@ public sealed class ModelTests
             }
         }, iter: RandomCases.Scale(300));
 
-    [Fact]
-    public void A_paginated_range_equals_a_single_request_at_its_start_despite_writes_between_its_pages() =>
-        Gen.Select(History, RandomRequests.Range.Array[1, 10], Gen.Int[1, 40]).Seeded().Sample((history, ranges, pageBytes) =>
-        {
-            var store = new TestStore();
-            Replay(store, new ModelStore(), history, (1, 0));
-            foreach (var relative in ranges)
-            {
-                var request = (RangeRequest)relative.At(store.Revision);
-                using var view = store.Store.OpenView();
-                var complete = view.Range(request);
-                var (pages, combined) = (new RangePages(request, pageBytes), new RangeResponse());
-                StoreError? error = null;
-                while (!pages.IsComplete && error is null)
-                {
-                    using var current = store.Store.OpenView();
-                    var page = pages.Next(current);
-                    store.Put("a", "written between two pages");
-                    error = page.Error;
-                    if (error is null)
-                        Assert.Equal(pages.IsComplete, page.Response!.Header is not null);
-                    combined.MergeFrom(page.Response ?? new());
-                }
-
-                Assert.Equal(complete.Error, error);
-                Assert.Equal(complete.Response ?? new(), combined);
-            }
-        }, iter: RandomCases.Scale(300));
-
     private static void Replay(TestStore store, ModelStore model, RelativeRequest[] history, (int BatchSize, int StepSize) batching)
     {
         foreach (var batch in history.Chunk(batching.BatchSize))

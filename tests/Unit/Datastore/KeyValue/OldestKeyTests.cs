@@ -31,17 +31,6 @@ public sealed class OldestKeyTests
         Assert.Equal((key, hasMore, 5), (Assert.Single(response.Kvs).Key.ToStringUtf8(), response.More, response.Count));
     }
 
-    [Fact]
-    public void Does_not_copy_keys_that_sort_after_the_best_key_so_far()
-    {
-        var copies = 0;
-        using var view = _store.Store.OpenView();
-
-        view.Range(CreateRequest(SortOrder.Ascend), read: new TestObserver(onPart: _ => copies++));
-
-        Assert.Equal(2, copies);
-    }
-
     private static RangeRequest CreateRequest(SortOrder order) =>
         new() { Key = Bytes("a"), RangeEnd = Bytes("z"), Limit = 1, SortTarget = SortTarget.Create, SortOrder = order };
 }

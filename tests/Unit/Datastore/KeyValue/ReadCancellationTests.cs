@@ -32,17 +32,6 @@ public sealed class ReadCancellationTests
         Assert.Throws<OperationCanceledException>(() => view.Txn(new() { Success = { Enumerable.Repeat(count, 100) } }, read: Cancel));
     }
 
-    [Fact]
-    public void A_canceled_page_can_be_read_again()
-    {
-        using var view = CreateView(deletesKeys: false);
-        var request = new RangeRequest { Key = Bytes("a"), RangeEnd = Bytes("b"), Limit = 1 };
-        var pages = new RangePages(request, pageBytesMax: 1_000);
-
-        Assert.Throws<OperationCanceledException>(() => pages.Next(view, read: Cancel));
-        Assert.Equal(view.Range(request).Response, pages.Next(view).Response);
-    }
-
     private static StoreView CreateView(bool deletesKeys)
     {
         var store = new KeyValueStore(new InMemoryOrderedStore());

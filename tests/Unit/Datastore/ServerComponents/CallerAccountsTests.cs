@@ -63,23 +63,6 @@ public sealed class CallerAccountsTests
         Assert.InRange(FillWithStreams(first.Owner), 100, 500);
     }
 
-    [Fact]
-    public async Task A_stream_that_has_stopped_reading_is_ended_only_when_another_call_needs_its_memory()
-    {
-        var (time, stalled) = (new FakeTimeProvider(), new AbortableCall());
-        var budget = new ResponseBudget(time, bytesMax: 1 << 20);
-        var held = await budget.ReserveMessageAsync(stalled.Context, 1 << 20);
-        var sending = budget.AwaitSendAsync(stalled.Aborted.Task, stalled.Context, 1 << 20);
-        time.Advance(TimeSpan.FromHours(1));
-        Assert.False(sending.IsCompleted);
-
-        var waiting = budget.ReserveMessageAsync(new DefaultHttpContext(), 1 << 19).AsTask();
-        await sending;
-        held.Dispose();
-
-        Assert.Equal(1 << 19, (await waiting).Bytes);
-    }
-
     private ConnectionAccount? Connect() =>
         ConnectionAccount.TryOpen(_accounts, new IPEndPoint(IPAddress.Loopback, 1), MemoryLimits.TlsConnectionBytes);
 
@@ -90,18 +73,5 @@ public sealed class CallerAccountsTests
         var isAdmitted = _accounts.MayStartStream(holder);
         new CallLimiter.Place(holder, isStream: true).Charge(isAdmitted ? 1 : 0);
         return isAdmitted;
-    }
-
-    private sealed class AbortableCall : IHttpRequestLifetimeFeature
-    {
-        public AbortableCall() => Context.Features.Set<IHttpRequestLifetimeFeature>(this);
-
-        public DefaultHttpContext Context { get; } = new();
-
-        public TaskCompletionSource Aborted { get; } = new();
-
-        public CancellationToken RequestAborted { get; set; }
-
-        public void Abort() => Aborted.SetResult();
     }
 }

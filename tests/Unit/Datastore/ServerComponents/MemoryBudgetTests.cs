@@ -39,6 +39,41 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
+    public async Task Clients_take_turns_and_no_new_call_passes_those_that_wait()
+    {
+        using var holder = _budget.CreateReservation(IPAddress.Loopback);
+        Assert.True(holder.TryReserve(900));
+        List<Reservation> calls = [.. new[] { One, One, One, Other }.Select(client => _budget.CreateReservation(client))];
+        var waits = calls.ConvertAll(static call =>
+            call.ReserveAsync(600, TimeSpan.MaxValue, TimeProvider.System, TestContext.Current.CancellationToken).AsTask());
+
+        Assert.False(_budget.CreateReservation(null).TryReserve(1));
+        Assert.False(_budget.CreateReservation(null).TryReserveSpare(1));
+        holder.Dispose();
+        foreach (var next in new[] { 0, 3, 1, 2 })
+        {
+            Assert.True(await waits[next]);
+            Assert.Equal(600, _budget.ReservedBytes);
+            calls[next].Dispose();
+        }
+    }
+
+    [Fact]
+    public async Task A_client_that_waits_for_its_own_share_delays_no_other_and_leaves_nothing_when_it_cancels()
+    {
+        using var leaving = new CancellationTokenSource();
+        Assert.True(_budget.CreateReservation(One).TryReserve(700));
+        var waiting = _budget.CreateReservation(One).ReserveAsync(400, TimeSpan.MaxValue, TimeProvider.System, leaving.Token).AsTask();
+
+        Assert.True(_budget.CreateReservation(Other).TryReserve(200));
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+
+        Assert.True(_budget.CreateReservation(One).TryReserve(50));
+        Assert.Equal(950, _budget.ReservedBytes);
+    }
+
+    [Fact]
     public async Task A_reservation_waits_until_enough_memory_is_released_or_it_times_out()
     {
         var time = new FakeTimeProvider();

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Tests;
@@ -10,7 +8,7 @@ using Raft.Server.Admission;
 
 namespace Raft.ServerComponents.Tests;
 
-/// <summary>Tests how responses reserve memory, using a budget of 1,000,000 bytes.</summary>
+/// <summary>Tests how responses reserve memory, with 1,000,000 bytes for large responses, and as much for writes.</summary>
 public sealed class ResponseBudgetTests
 {
     /// <summary>The memory for one part of a response, including its overhead.</summary>
@@ -22,14 +20,14 @@ public sealed class ResponseBudgetTests
 
     public ResponseBudgetTests()
     {
-        _budget = new(_time, bytesMax: 1_000_000);
+        _budget = new(_time, bytesMax: 2_000_000);
         _reads = new(_budget, _time);
     }
 
     [Fact]
     public async Task A_response_keeps_its_reservation_until_the_call_has_ended()
     {
-        var call = new Call();
+        var call = new FakeCall();
         Assert.Equal(6, await ReadAsync(call, 6));
         Assert.Equal(6 * PartBytes, _budget.ReservedBytes);
         await call.EndAsync();
@@ -41,7 +39,7 @@ public sealed class ResponseBudgetTests
     public async Task Small_responses_do_not_need_a_reservation()
     {
         const int SmallBytesMax = ResponseBudget.LargeBytes - ReadProgress.PartOverheadBytes - 1;
-        var call = new Call();
+        var call = new FakeCall();
         Assert.Equal(1, await _reads.RunAsync(call.Context, SmallBytesMax, static (bytes, read) => Parts(1, read, bytes)));
         await _budget.ReserveAsync(call.Context, ResponseBudget.LargeBytes - 1, isWrite: false);
         Assert.Equal((0, 0), (_budget.ReservedBytes, call.PendingCallbacks));
@@ -50,7 +48,8 @@ public sealed class ResponseBudgetTests
     [Fact]
     public async Task Limits_the_write_responses_that_wait_for_memory()
     {
-        var writes = Enumerable.Range(0, 20).Select(_ => _budget.ReserveAsync(new Call().Context, 300_000, isWrite: true).AsTask()).ToList();
+        var writes = Enumerable.Range(0, 20)
+            .Select(_ => _budget.ReserveAsync(new FakeCall().Context, 600_000, isWrite: true).AsTask()).ToList();
 
         Assert.Equal(4, writes.Count(static write => !write.IsCompleted));
         Assert.Equal(StatusCode.AlreadyExists, (await Assert.ThrowsAsync<RpcException>(() => writes[^1])).StatusCode);
@@ -59,7 +58,7 @@ public sealed class ResponseBudgetTests
     [Fact]
     public async Task Retries_the_read_when_another_call_releases_memory()
     {
-        var (first, second) = (new Call(), new Call());
+        var (first, second) = (new FakeCall(), new FakeCall());
         await ReadAsync(first, 5);
         var reported = 0;
         var waiting = _reads.RunAsync(
@@ -80,45 +79,101 @@ public sealed class ResponseBudgetTests
     }
 
     [Fact]
-    public async Task Rejects_a_call_that_waits_too_long_for_memory()
+    public async Task A_write_that_waits_too_long_for_memory_gets_an_error_after_which_no_client_resends_it()
     {
-        await ReadAsync(new Call(), 7);
-        await _budget.ReserveAsync(new Call().Context, PartBytes, isWrite: true);
-        var waiting = ReadAsync(new Call(), 5).AsTask();
-        var found = _budget.ReserveAsync(new Call().Context, 5 * PartBytes, isWrite: false).AsTask();
-        var written = _budget.ReserveAsync(new Call().Context, 5 * PartBytes, isWrite: true).AsTask();
-        Assert.False(waiting.IsCompleted || found.IsCompleted || written.IsCompleted);
-        _time.Advance(ResponseBudget.Timeout);
-        foreach (var read in new[] { waiting, found })
+        await _budget.ReserveAsync(new FakeCall().Context, 7 * PartBytes, isWrite: true);
+        var written = _budget.ReserveAsync(new FakeCall().Context, 5 * PartBytes, isWrite: true).AsTask();
+        Assert.False(written.IsCompleted);
+
+        _time.Advance(ResponseBudget.WriteTimeout);
+
+        Assert.Equal(StatusCode.AlreadyExists, (await Assert.ThrowsAsync<RpcException>(() => written)).StatusCode);
+        Assert.Equal(7 * PartBytes, _budget.ReservedBytes);
+    }
+
+    [Fact]
+    public async Task A_read_without_a_deadline_fails_only_if_its_queue_stands_still()
+    {
+        var holder = await _budget.ReserveMessageAsync(new FakeCall().Context, 10 * PartBytes, TimeSpan.Zero);
+        var waiting = ReadAsync(new FakeCall(), 5).AsTask();
+        for (var move = 0; move < 10; move++)
         {
-            Assert.Equal(AdmissionErrors.NoMemoryForResponse, (await Assert.ThrowsAsync<RpcException>(() => read)).Status);
+            holder.Release(1);
+            var until = _time.GetUtcNow() + (ResponseBudget.StandstillMax / 2);
+            await _time.AdvanceUntilAsync(() => _time.GetUtcNow() >= until, stepSeconds: 10);
         }
 
-        // A write that has been applied must not get a code after which clients resend it.
-        Assert.Equal(StatusCode.AlreadyExists, (await Assert.ThrowsAsync<RpcException>(() => written)).StatusCode);
-        Assert.Equal(8 * PartBytes, _budget.ReservedBytes);
+        Assert.False(waiting.IsCompleted);
+        await _time.AdvanceUntilAsync(() => waiting.IsCompleted, stepSeconds: 10);
+        Assert.Equal(AdmissionErrors.NoMemoryForResponse, (await Assert.ThrowsAsync<RpcException>(() => waiting)).Status);
+        Assert.Equal(holder.Bytes, _budget.ReservedBytes);
+    }
+
+    [Fact]
+    public async Task A_read_with_a_deadline_waits_until_then()
+    {
+        var (holder, patient, hasty) = (new FakeCall(), new FakeCall(), new FakeCall());
+        (patient.Context.Request.Headers.GrpcTimeout, hasty.Context.Request.Headers.GrpcTimeout) = ("5H", "20m");
+        await ReadAsync(holder, 10);
+        var waiting = ReadAsync(patient, 5).AsTask();
+        _time.Advance(TimeSpan.FromHours(1));
+
+        Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<RpcException>(() => ReadAsync(hasty, 5).AsTask())).StatusCode);
+        await holder.EndAsync();
+        Assert.Equal(5, await waiting);
+    }
+
+    [Fact]
+    public async Task A_read_that_exhausts_the_budget_does_not_delay_a_short_response()
+    {
+        await ReadAsync(new FakeCall(), 50);
+
+        Assert.True(ReadAsync(new FakeCall(), 2).AsTask().IsCompletedSuccessfully);
+        Assert.True(_budget.TryReserve(new FakeCall().Context, PartBytes));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_client_that_has_stopped_reading_is_ended_only_when_another_call_needs_its_memory(bool isEvent)
+    {
+        var stalled = new FakeCall();
+        await _budget.ReserveAsync(stalled.Context, 10 * PartBytes, isWrite: false);
+        var write = Task.Delay(Timeout.Infinite, stalled.RequestAborted);
+        var sending = isEvent
+            ? _budget.AwaitSendAsync(write, stalled.Context, 10 * PartBytes)
+            : ResponseBudget.AwaitResponseAsync(write, stalled.Context, 10 * PartBytes);
+        _time.Advance(TimeSpan.FromHours(1));
+        Assert.False(sending.IsCompleted);
+
+        var waiting = ReadAsync(new FakeCall(), 5).AsTask();
+        _time.Advance(Reservation.StallCheckInterval);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);
+        await stalled.EndAsync();
+
+        Assert.Equal(5, await waiting);
     }
 
     [Fact]
     public async Task A_read_that_exhausts_the_budget_does_not_delay_the_response_to_a_write()
     {
-        await ReadAsync(new Call(), 50);
+        await ReadAsync(new FakeCall(), 50);
 
-        Assert.True(_budget.ReserveAsync(new Call().Context, PartBytes, isWrite: true).AsTask().IsCompletedSuccessfully);
+        Assert.True(_budget.ReserveAsync(new FakeCall().Context, PartBytes, isWrite: true).AsTask().IsCompletedSuccessfully);
     }
 
     [Fact]
     public async Task A_write_transaction_with_a_large_range_does_not_delay_the_responses_to_other_writes()
     {
-        await _budget.ReserveAsync(new Call().Context, 50 * PartBytes, isWrite: true);
+        await _budget.ReserveAsync(new FakeCall().Context, 50 * PartBytes, isWrite: true);
 
-        Assert.True(_budget.ReserveAsync(new Call().Context, PartBytes, isWrite: true).AsTask().IsCompletedSuccessfully);
+        Assert.True(_budget.ReserveAsync(new FakeCall().Context, PartBytes, isWrite: true).AsTask().IsCompletedSuccessfully);
     }
 
     [Fact]
     public async Task A_single_response_can_exceed_the_budget()
     {
-        var call = new Call();
+        var call = new FakeCall();
         Assert.Equal(50, await ReadAsync(call, 50));
         await _budget.ReserveAsync(call.Context, 100 * PartBytes, isWrite: false);
         Assert.Equal(150 * PartBytes, _budget.ReservedBytes);
@@ -128,7 +183,7 @@ public sealed class ResponseBudgetTests
     [Fact]
     public async Task A_JSON_response_reserves_memory_for_all_of_its_copies_up_front()
     {
-        var (first, second, third) = (new Call(), new Call(), new Call());
+        var (first, second, third) = (new FakeCall(), new FakeCall(), new FakeCall());
         foreach (var call in new[] { first, second, third })
         {
             _budget.UseJson(call.Context);
@@ -154,7 +209,7 @@ public sealed class ResponseBudgetTests
     [Fact]
     public async Task Runs_an_expensive_read_outside_the_thread_pool()
     {
-        var isPooled = await _reads.RunAsync(new Call().Context, 0, static (_, read) =>
+        var isPooled = await _reads.RunAsync(new FakeCall().Context, 0, static (_, read) =>
         {
             read.OnWork(); // a range also reports keys that it scans but does not return
             return Thread.CurrentThread.IsThreadPoolThread;
@@ -166,7 +221,7 @@ public sealed class ResponseBudgetTests
     public async Task Aborts_an_expensive_read_when_its_client_cancels_the_call()
     {
         using var canceled = new CancellationTokenSource();
-        var call = new Call();
+        var call = new FakeCall();
         call.Context.RequestAborted = canceled.Token;
         var reports = 0;
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await _reads.RunAsync<int, int>(call.Context, 0, (_, read) =>
@@ -186,13 +241,13 @@ public sealed class ResponseBudgetTests
     [Fact]
     public async Task Does_not_start_a_read_whose_client_has_canceled_the_call()
     {
-        var call = new Call();
+        var call = new FakeCall();
         call.Context.RequestAborted = new CancellationToken(canceled: true);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
             await _reads.RunAsync<int, int>(call.Context, 0, static (_, _) => throw new InvalidOperationException()));
     }
 
-    private ValueTask<int> ReadAsync(Call call, int parts) =>
+    private ValueTask<int> ReadAsync(FakeCall call, int parts) =>
         _reads.RunAsync(call.Context, parts, static (count, read) => Parts(count, read));
 
     private static int Parts(int count, IReadObserver read, int bytesEach = PartBytes - ReadProgress.PartOverheadBytes)
@@ -203,26 +258,5 @@ public sealed class ResponseBudgetTests
         }
 
         return count;
-    }
-
-    /// <summary>A fake call; <see cref="EndAsync"/> runs its completion callbacks.</summary>
-    private sealed class Call : HttpResponseFeature
-    {
-        private readonly List<Func<Task>> _completed = [];
-
-        public Call()
-        {
-            Context = new DefaultHttpContext();
-            Context.Features.Set<IHttpResponseFeature>(this);
-        }
-
-        public DefaultHttpContext Context { get; }
-
-        /// <summary>The number of registered completion callbacks.</summary>
-        public int PendingCallbacks => _completed.Count;
-
-        public override void OnCompleted(Func<object, Task> callback, object state) => _completed.Add(() => callback(state));
-
-        public Task EndAsync() => Task.WhenAll(_completed.Select(static callback => callback()));
     }
 }
