@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Grpc.Core;
 using Raft.Benchmarks.ControlPlane;
 using Raft.Benchmarks.Reports;
 using Raft.Benchmarks.Servers;
@@ -21,6 +22,9 @@ internal sealed class ListsPart(BenchmarkPlan plan, string apiServer, Cancellati
     private const string Time = "time (ms)";
     private const string Cpu = "server CPU (µs per pod)";
     private const string KeysTitle = $"only the keys of values of 4 KiB: {Time}";
+    private const string StreamTitle = "pods through RangeStream";
+    private const string StreamToRangeTitle = $"{StreamTitle}: server CPU / that of the largest pages";
+    private const double StreamToRangeMax = 1.1;
     private const string KeysPrefix = "large/";
 
     private static readonly int[] Pages = [PageKeys, ControlPlaneRound.PageKeys];
@@ -47,10 +51,12 @@ internal sealed class ListsPart(BenchmarkPlan plan, string apiServer, Cancellati
             The pods are those of the [large control plane](#a-large-control-plane), written in random order. The clusters are idle, and
             take turns in {plan.Rounds ?? Rounds} rounds, after one to warm up. One client lists through the leader, and decodes the pages.
             For the p99, the lists are repeated while another client sends {PutsPerSecond} small puts per second. The values of 4 KiB are
-            written twice, and a round takes the median of five lists of their keys.
+            written twice, and a round takes the median of five lists of their keys. Each RangeStream directly follows a list in the
+            largest pages, with which it is compared. etcd has this call from 3.7 on.
             """;
         var targets = Pages.SelectMany(static page => new[] { Title(page, Time), Title(page, Cpu) }).Append(KeysTitle)
-            .Select(title => TargetRow.AtMost(1, title, _results.RatioTo(ServerKind.Etcd, title)));
+            .Select(title => TargetRow.AtMost(1, title, _results.RatioTo(ServerKind.Etcd, title)))
+            .Append(TargetRow.AtMost(StreamToRangeMax, StreamToRangeTitle, _results.Of(ServerKind.Raft, StreamToRangeTitle)));
         return new([.. targets], text, HasFailures: false)
         {
             Headlines = [Head($"list {plan.Keys:N0} pods in pages of {Pages[^1]:N0} (ms)", Time), Head($"the same: {Cpu}", Cpu)],
@@ -83,10 +89,30 @@ internal sealed class ListsPart(BenchmarkPlan plan, string apiServer, Cancellati
             });
         }
 
+        await AlternateAsync(MeasureStreamAsync);
         foreach (var page in Pages)
         {
             await AlternateAsync(async (cluster, client, record) =>
                 record(Title(page, "p99 of other puts (ms)"), await MeasurePutsAsync(cluster, () => ListAsync(client, page))));
+        }
+    }
+
+    private async Task MeasureStreamAsync(MeasuredCluster cluster, StoreClient client, Action<string, double> record)
+    {
+        try
+        {
+            var before = cluster.CpuTime;
+            await ListAsync(client, Pages[^1]);
+            var between = cluster.CpuTime;
+            var time = await cluster.MeasureAsync(1, async _ => Expect(plan.Keys, (await client.StreamAsync(PodSamples.Prefix)).Count));
+            var cpu = cluster.CpuTime - between;
+            record($"{StreamTitle}: {Time}", time);
+            record($"{StreamTitle}: {Cpu}", cpu.TotalMicroseconds / plan.Keys);
+            record(StreamToRangeTitle, cpu / (between - before));
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
+        {
+            // An older etcd has no result.
         }
     }
 

@@ -70,5 +70,15 @@ internal sealed class StoreClient(LocalMember member, CancellationToken stop) : 
         }
     }
 
+    /// <summary>Reads all keys with RangeStream, as Kubernetes 1.37 does. Returns the mod revisions.</summary>
+    public async Task<List<long>> StreamAsync(string prefix)
+    {
+        using var call = Kv.RangeStream(All(prefix), cancellationToken: stop);
+        var revisions = new List<long>();
+        while (await call.ResponseStream.MoveNext(stop))
+            revisions.AddRange(call.ResponseStream.Current.RangeResponse.Kvs.Select(static pair => pair.ModRevision));
+        return revisions;
+    }
+
     public void Dispose() => Channel.Dispose();
 }

@@ -57,7 +57,7 @@ public sealed class LimitsTests
     }
 
     [Fact]
-    public async Task A_stalled_JSON_watcher_gives_its_memory_to_a_list()
+    public async Task A_stalled_JSON_watcher_gives_its_memory_to_a_large_response()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--memory-limit=128MiB");
         var member = cluster.Members[0];
@@ -71,10 +71,11 @@ public sealed class LimitsTests
             await new KV.KVClient(cluster.GetChannel(member)).PutAsync(put, cancellationToken: Stop);
         }
 
-        await LocalCluster.WaitUntilAsync("a list has replaced the watcher", member, async () =>
+        await LocalCluster.WaitUntilAsync("a response has replaced the watcher", member, async () =>
         {
-            using var list = await http.PostAsync(new Uri("/v3/kv/range", UriKind.Relative), new StringContent("""{"key":"YQ=="}"""), Stop);
-            return list.IsSuccessStatusCode && (await Scrape.ReadAsync(member.ClientUrl))["etcd_debugging_mvcc_watcher_total"] == 0;
+            using var twice = new StringContent("""{"success":[{"request_range":{"key":"YQ=="}},{"request_range":{"key":"YQ=="}}]}""");
+            using var txn = await http.PostAsync(new Uri("/v3/kv/txn", UriKind.Relative), twice, Stop);
+            return txn.IsSuccessStatusCode && (await Scrape.ReadAsync(member.ClientUrl))["etcd_debugging_mvcc_watcher_total"] == 0;
         });
     }
 

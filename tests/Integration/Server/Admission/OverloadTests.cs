@@ -51,8 +51,8 @@ public sealed class OverloadTests
     }
 
     /// <summary>
-    /// Sixty 40 MB responses are several times larger than the available memory. If a client reads none of them, only a few are admitted,
-    /// and small requests still succeed.
+    /// Sixty 40 MB responses are several times larger than the available memory. If a client reads none of them, none is refused, each
+    /// holds at most a part, and small requests still succeed.
     /// </summary>
     [Fact]
     public async Task Limits_the_memory_for_responses_that_clients_do_not_read()
@@ -65,14 +65,17 @@ public sealed class OverloadTests
 
         using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
         var everything = new RangeRequest { Key = Key(0), RangeEnd = ByteString.CopyFromUtf8("l") };
-        var responses = await Task.WhenAll(Enumerable.Range(0, 60).Select(_ => SendAsync(http, member, everything)));
-        Assert.Contains(
-            responses, static response => response.Headers.TryGetValues("grpc-status", out var status) && status.Single() == "8");
-        Assert.Contains(responses, static response => !response.Headers.Contains("grpc-status"));
-        Assert.Equal(1, (await client.RangeAsync(new() { Key = Key(7), KeysOnly = true })).Count);
+        var lists = Enumerable.Range(0, 60).Select(_ => SendAsync(http, member, everything)).ToList();
+        await Task.WhenEach(lists).Take(20).CountAsync(TestContext.Current.CancellationToken);
+        Assert.Single((await client.RangeAsync(new() { Key = Key(7) })).Kvs);
         Assert.InRange(member.Process!.PeakResidentBytes, 1, ResidentBytesMax);
 
-        foreach (var response in responses) response.Dispose();
+        await foreach (var list in Task.WhenEach(lists))
+        {
+            using var response = await list;
+            Assert.False(response.Headers.Contains("grpc-status"));
+        }
+
         using var channel = GrpcChannel.ForAddress(member.ClientUrl, new GrpcChannelOptions { MaxReceiveMessageSize = null });
         var unlimited = new KV.KVClient(channel);
         await LocalCluster.WaitUntilAsync(

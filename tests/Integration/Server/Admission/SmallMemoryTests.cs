@@ -3,6 +3,7 @@
 using System.Net.Http.Json;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
+using Raft.Server.Tests.Services;
 using static Raft.Server.Tests.Admission.BulkClient;
 
 namespace Raft.Server.Tests.Admission;
@@ -45,6 +46,28 @@ public sealed class SmallMemoryTests
         Assert.Equal(100, (await client.DeleteAsync("a/000000")).Deleted);
         await client.RevokeAsync(lease);
         Assert.Equal(0, await client.CountAsync("a/"));
+    }
+
+    [Fact]
+    public async Task Serves_gets_and_sorted_reads_beside_paused_lists_that_exceed_the_memory_for_responses()
+    {
+        const int Keys = 6_000;
+        await using var cluster = await StartAsync(mebibytes: 256);
+        var url = cluster.Members[0].ClientUrl;
+        var client = new BulkClient(cluster.GetChannel(cluster.Members[0]));
+        await client.FillAsync("a/", Keys, 10_000);
+        await client.FillAsync("b/", keys: 1, 1_000_000);
+        var all = new RangeRequest { Key = Bytes("a"), RangeEnd = Bytes("b") };
+        var last = new RangeRequest(all) { Limit = 1, SortOrder = RangeRequest.Types.SortOrder.Descend };
+
+        await ListAsync(ListForm.Json, () => ListAsync(ListForm.RangeStream, () => ListAsync(ListForm.Range, async () =>
+        {
+            Assert.Single((await client.Kv.RangeAsync(new() { Key = Bytes("b/00000000") }, cancellationToken: Stop)).Kvs);
+            Assert.Equal(Bytes($"a/{Keys - 1:d8}"), Assert.Single((await client.Kv.RangeAsync(last, cancellationToken: Stop)).Kvs).Key);
+        })));
+
+        async Task ListAsync(ListForm form, Func<Task> pause) =>
+            Assert.Equal(Keys, (await ListReader.ReadAsync(url, form, all, pause)).Kvs.Count);
     }
 
     [Fact]
