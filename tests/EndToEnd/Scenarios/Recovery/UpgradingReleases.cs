@@ -21,6 +21,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     private const string Third = "4570d8fd";
     private const string Fourth = "2a9dbd1a";
     private const string Fifth = "1e895333";
+    private const string Sixth = "4b47d555";
 
     private string Current => Environment.FirstTag;
 
@@ -85,6 +86,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [InlineData(Third, 3)]
     [InlineData(Fourth, 5)]
     [InlineData(Fifth, 6)]
+    [InlineData(Sixth, 8)]
     public async Task Upgrades_a_release_and_rolls_back_to_it(string release, int version)
     {
         await Environment.Operator.InstallReleasedAsync(release, isFirstRelease: false);
@@ -93,8 +95,12 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         await using var streams = await StreamingClient.StartAsync(Sample.Membership);
 
         await ChangeAsync($"upgrade the operator from {release}", release, () => Environment.Operator.InstallAsync());
-        await Sample.PatchAsync("""{"updates": {"holdClusterVersion": true}}""");
-        await ChangeAsync($"upgrade from {release}, and hold the version", Current, () => UseVersionAsync(Current));
+
+        // A release that has the latest cluster version can return without a hold.
+        var isLatest = version == ClusterVersion.Latest;
+        if (!isLatest)
+            await Sample.PatchAsync("""{"updates": {"holdClusterVersion": true}}""");
+        await ChangeAsync($"upgrade from {release}, and keep the version", Current, () => UseVersionAsync(Current));
         await ChangeAsync($"roll back to {release}", release, () => UseVersionAsync(release));
         await ChangeAsync($"upgrade from {release}", Current, async () =>
         {
@@ -102,6 +108,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
             await Cluster.WaitAsync("the latest cluster version", status => (uint?)status["clusterVersion"] == ClusterVersion.Latest);
         });
 
+        await Cluster.WaitAsync($"rollbackPossible is {isLatest}", status => (bool?)status["upgrade"]?["rollbackPossible"] == isLatest);
         await streams.VerifyAsync();
     }
 

@@ -45,6 +45,8 @@ internal static class FixtureWriter
         await FlushAsync(channel);
         await member.Process.TerminateAsync();
         Copy(member.DataDirectory, Path.Combine(folder, "stopped"));
+        if (release.HasStandbys)
+            await SaveStandbyAndFrozenSourceAsync(release, cluster, folder);
 
         await using var archive = new GZipStream(File.Create(release.Fixture), CompressionLevel.SmallestSize);
         await TarFile.CreateFromDirectoryAsync(folder, archive, includeBaseDirectory: false);
@@ -87,6 +89,34 @@ internal static class FixtureWriter
         }
 
         await new Auth.AuthClient(channel).AuthEnableAsync(new());
+    }
+
+    /// <summary>Saves both data directories, each with the state that its server reported.</summary>
+    private static async Task SaveStandbyAndFrozenSourceAsync(Release release, LocalCluster source, string folder)
+    {
+        source.Restart(source.Members[0]);
+        await source.WaitUntilReadyAsync();
+        await using var standby = new LocalStandby(release.Server, size: 1, release.FindProgram("Agent"));
+        await standby.StartMembersAsync();
+        await standby.StartAgentAsync(source.Endpoints, "--source-user=root:secret");
+        await standby.Cluster.WaitUntilReadyAsync();
+        await Until.TrueAsync("the standby is compared", async () => (await ReadAsync(standby.Cluster)).State.Report?.IsCompared == true);
+        await standby.Agent.KillAsync();
+        await SaveAsync(standby.Cluster, "standby");
+
+        var channel = source.GetChannel(source.Members[0]);
+        var freeze = new StandbyChange { ClusterId = (await ReadAsync(source)).Header.ClusterId, Freeze = 7 };
+        await new Standby.StandbyClient(channel).ChangeAsync(freeze, await SampleData.LogInAsync(channel));
+        await SaveAsync(source, "frozen");
+
+        static Task<StandbyStatus> ReadAsync(LocalCluster cluster) => SampleData.ReadStandbyAsync(cluster.GetChannel(cluster.Members[0]));
+
+        async Task SaveAsync(LocalCluster cluster, string name)
+        {
+            await File.WriteAllTextAsync(Path.Combine(folder, $"{name}-state"), $"{(await ReadAsync(cluster)).State}");
+            await cluster.Members[0].Process!.TerminateAsync();
+            Copy(cluster.Members[0].DataDirectory, Path.Combine(folder, name));
+        }
     }
 
     private static async Task SaveSnapshotAsync(GrpcChannel channel, string path)

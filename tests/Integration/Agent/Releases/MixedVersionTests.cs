@@ -23,6 +23,7 @@ public sealed class MixedVersionTests
     [InlineData(Release.Third)]
     [InlineData(Release.Fourth)]
     [InlineData(Release.Fifth)]
+    [InlineData(Release.Sixth)]
     public async Task Each_release_has_a_fixture(string commit)
     {
         var release = new Release(commit);
@@ -83,10 +84,25 @@ public sealed class MixedVersionTests
         Assert.Matches("Start the version that wrote|A newer version of this software wrote", last.Process.Output);
     }
 
-    [Fact]
-    public async Task Old_and_new_members_keep_the_same_data_while_users_change_under_writes()
+    /// <summary>The next cluster version moves this release to the test above.</summary>
+    [Theory]
+    [InlineData(Release.Sixth)]
+    public async Task A_release_with_the_latest_cluster_version_can_return_without_a_hold(string release)
     {
-        await using var cluster = await LocalCluster.StartAsync(new Release(Release.Fifth).Server, size: 3);
+        var old = new Release(release).Server.With("--log-retention=0");
+        await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
+        await cluster.WaitForLatestVersionAsync();
+
+        await RollAsync(cluster, WithoutSpareLog, old, WithoutSpareLog);
+    }
+
+    /// <summary>Before cluster version 7, a change of the roles rejects the writes that are in flight.</summary>
+    [Theory]
+    [InlineData(Release.Fifth, true)]
+    [InlineData(Release.Sixth, false)]
+    public async Task Old_and_new_members_keep_the_same_data_while_users_change_under_writes(string release, bool rejectsWrites)
+    {
+        await using var cluster = await LocalCluster.StartAsync(new Release(release).Server, size: 3);
         await cluster.WaitForLatestVersionAsync();
         await SampleData.WriteAsync(cluster.GetChannel(cluster.Members[0]), round: 1);
         await cluster.Members[0].Process!.TerminateAsync();
@@ -107,7 +123,7 @@ public sealed class MixedVersionTests
                 await call;
         });
 
-        Assert.NotEqual(0, rejected);
+        Assert.Equal(rejectsWrites, rejected > 0);
         await AssertAllHaveAsync(cluster, await SampleData.DescribeAsync(cluster.GetChannel(cluster.Members[1])));
     }
 

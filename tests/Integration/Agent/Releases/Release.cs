@@ -15,10 +15,13 @@ internal sealed record Release(string Commit)
     public const string Third = "4570d8fd";
     public const string Fourth = "2a9dbd1a";
     public const string Fifth = "1e895333";
+    public const string Sixth = "4b47d555";
 
     public ServerProgram Server => ServerProgram.Raft with { Path = FindProgram("Server") };
 
     public bool HasRevisionTimes => Commit is not (First or Second or Third or Fourth);
+
+    public bool HasStandbys => HasRevisionTimes && Commit is not Fifth;
 
     public string Fixture => Repository.Find($"tests/Integration/Agent/Releases/{Commit}.tar.gz");
 

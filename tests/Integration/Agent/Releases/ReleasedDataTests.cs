@@ -2,6 +2,7 @@
 
 using System.Globalization;
 using Google.Protobuf;
+using Grpc.Core;
 using Raft.Agent.Tests.Harness;
 using Raft.AgentApi;
 using Raft.KeyValue;
@@ -32,6 +33,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Fourth, "killed")]
     [InlineData(Release.Fifth, "stopped")]
     [InlineData(Release.Fifth, "killed")]
+    [InlineData(Release.Sixth, "stopped")]
+    [InlineData(Release.Sixth, "killed")]
     public async Task Opens_a_data_directory(string release, string directory)
     {
         UseDirectory(release, directory);
@@ -43,6 +46,33 @@ public sealed class ReleasedDataTests : IAsyncDisposable
             var history = await SampleData.DescribeHistoryAsync(_cluster.GetChannel(Member));
             Assert.Equal(await File.ReadAllTextAsync(PathOf("history")), history);
         }
+    }
+
+    [Theory]
+    [InlineData(Release.Sixth, "standby")]
+    [InlineData(Release.Sixth, "frozen")]
+    public async Task A_standby_and_a_frozen_source_reject_writes_until_they_are_forced_to_serve(string release, string directory)
+    {
+        UseDirectory(release, directory);
+        _cluster.Program = ServerProgram.Raft with { ReadyPath = "/readyz/follows_leader?voter" };
+        await StartAsync();
+        var channel = _cluster.GetChannel(Member);
+        var (status, root) = (await SampleData.ReadStandbyAsync(channel), await SampleData.LogInAsync(channel));
+
+        Assert.Equal(StandbyState.Parser.ParseJson(await File.ReadAllTextAsync(PathOf($"{directory}-state"))), status.State);
+        await Assert.ThrowsAsync<RpcException>(PutAsync);
+
+        var forced = await new Standby.StandbyClient(channel).ChangeAsync(
+            new() { ClusterId = status.Header.ClusterId, ForceAtRevision = status.Header.Revision }, root);
+
+        // Force raises the revision and compacts the history, so only the hash and the earlier revisions may differ.
+        var (before, after) = ($"revision {status.Header.Revision}:", $"revision {forced.Header.Revision}:");
+        var expected = File.ReadLines(PathOf("expected")).SkipWhile(line => !line.StartsWith(before, StringComparison.Ordinal))
+            .Select(line => line.Replace(before, after, StringComparison.Ordinal));
+        Assert.Equal(expected, (await SampleData.DescribeAsync(channel)).Skip(1));
+        Assert.Equal(forced.Header.Revision + 1, (await PutAsync()).Header.Revision);
+
+        Task<PutResponse> PutAsync() => new KV.KVClient(channel).PutAsync(new() { Key = ByteString.CopyFromUtf8("k") }, root).ResponseAsync;
     }
 
     [Fact]
@@ -64,6 +94,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Third)]
     [InlineData(Release.Fourth)]
     [InlineData(Release.Fifth)]
+    [InlineData(Release.Sixth)]
     public async Task Restores_a_snapshot(string release)
     {
         new Release(release).ExtractFixture(_cluster.Folder);
@@ -86,6 +117,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Fourth, "encrypted")]
     [InlineData(Release.Fifth, "plain")]
     [InlineData(Release.Fifth, "encrypted")]
+    [InlineData(Release.Sixth, "plain")]
+    [InlineData(Release.Sixth, "encrypted")]
     public async Task Verifies_and_restores_a_backup_with_its_archived_log(string release, string name)
     {
         new Release(release).ExtractFixture(_cluster.Folder);

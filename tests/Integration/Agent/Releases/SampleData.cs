@@ -90,6 +90,9 @@ internal static class SampleData
         return string.Join('\n', response.Changes);
     }
 
+    public static async Task<StandbyStatus> ReadStandbyAsync(GrpcChannel channel) =>
+        await new Standby.StandbyClient(channel).StatusAsync(new(), await LogInAsync(channel));
+
     /// <summary>The agent has no password, so it can read only while authentication is disabled.</summary>
     public static async Task DisableAuthenticationAsync(GrpcChannel channel) =>
         await new Auth.AuthClient(channel).AuthDisableAsync(new(), await LogInAsync(channel));
