@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test test-servers test-all test-extended quick scenarios-update docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim check lab exercise robustness soak differential bench bench-backup images charts package test-packages crds lint
+.PHONY: help build up down run test test-servers test-all test-extended quick scenarios-update docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim check lab exercise robustness soak differential bench bench-backup images charts package test-packages crds lint audit
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -25,8 +25,8 @@ down: ## stop the cluster started by `make up` (WIPE=1 also deletes its data)
 run: ## run three members as local processes until Ctrl-C (TLS=1: with certificates)
 	@datastore/run-local.sh
 
-test: ## run the short tests, which need only the .NET SDK (PROJECT=Consensus: all tests of one part; NATIVE=1: with the image's server binary)
-	@tests/run.sh $(if $(PROJECT)$(NEEDS)$(FULL),$(PROJECT),--quick)
+test: ## run the short tests, which need only the .NET SDK (PROJECT=Consensus: all tests of one part; QUICK=0: with analyzers and more random cases; NATIVE=1: with the image's server binary)
+	@tests/run.sh --quick $(PROJECT)
 
 test-servers: ## also run the tests that start servers, with the image's server binary, and more random cases (needs gcc)
 	@NEEDS=sdk NATIVE=$(or $(NATIVE),1) tests/run.sh $(PROJECT)
@@ -51,10 +51,10 @@ test-extended: ## run what .ci/run omits: full sizes, browsers, further object s
 quick: test ## the same as `make test`
 
 scenarios-update: ## rewrite the expected output in tests/Scenarios after changing the consensus core
-	@UPDATE_SCENARIOS=1 tests/run.sh Consensus -- -class Raft.Consensus.Tests.ScenarioTests
+	@UPDATE_SCENARIOS=1 tests/run.sh --quick Consensus -- -class Raft.Consensus.Tests.ScenarioTests
 
 docs-update: ## update the tables in docs/reference after changing flags, fields, metrics or errors
-	@UPDATE_DOCS=1 NEEDS=sdk tests/run.sh Documentation -- -class Raft.Documentation.Tests.ReferencePageTests
+	@UPDATE_DOCS=1 tests/run.sh --quick ReferencePages
 
 e2e: ## run the end-to-end tests on Kubernetes (QUICK=1 runs the core scenarios; FILTER=Scaling selects tests; STORE=raft as for `make up`)
 	@STORE=$(STORE) tests/EndToEnd/run.sh $(FILTER)
@@ -128,3 +128,6 @@ crds: ## generate crds/ from the types in operator/Api
 
 lint: ## check formatting, analyzers, prose, links, scripts, charts and workflows
 	@tests/lint.sh
+
+audit: ## fail if a NuGet package that any project uses has a security advisory
+	dotnet restore Raft.sln --force -p:NuGetAudit=true --nologo

@@ -6,8 +6,9 @@
 #   tests/run.sh                               runs the tests that need only the .NET SDK
 #   tests/run.sh NAME ... [-- OPTION ...]      runs all tests of these projects or their folders, such as Server or Consensus, with runner
 #                                              options such as -method '*Vote*'
-#   tests/run.sh --quick                       runs the smoke tests, and the tests that start no process with a tenth of their random cases;
-#                                              compiles only tests/Quick.slnf, without analyzers unless RunAnalyzers=true
+#   tests/run.sh --quick [NAME ...]            uses the quick settings: a tenth of the random cases, and no analyzers unless
+#                                              RunAnalyzers=true. Without a NAME or NEEDS, runs only the short tests: the smoke tests, and
+#                                              those that start no process. QUICK=0 and FULL=1 cancel this option.
 #   tests/run.sh --scenarios                   runs the tests with the Scenario trait; LONG=1 selects their full size
 # NEEDS selects tests by their trait Needs, and installs what they need. It lists one or more of:
 #   sdk        no trait
@@ -32,7 +33,7 @@ quick_projects=(tests/Simulation tests/Unit/* tests/Integration/Fuzzing)
 all_projects=(tests/Unit/* tests/Simulation tests/Integration/*)
 
 # A few tests in the quick projects start processes, and have the trait Starts=processes. A few tests in the following projects start none,
-# and have the trait Starts=nothing. The smoke tests have Starts=few.
+# and have the trait Starts=nothing. The short tests that start members have Starts=few.
 mixed_projects=(tests/Integration/Agent tests/Integration/Robustness)
 
 is_project() { compgen -G "$1/*.csproj" > /dev/null; }
@@ -69,7 +70,7 @@ is_selected() { [[ " $needs " == *" $1 "* ]]; }
 build() {
   local target=Raft.sln
   [ ${#folders[@]} -ne 1 ] || target=$(project_of "${folders[0]}")
-  [ -z "$quick" ] || target=tests/Quick.slnf
+  [ -z "$short" ] || target=tests/Quick.slnf
   with_progress "compiling $target" dotnet build "$target" -c "$configuration" --nologo -v quiet
 }
 
@@ -170,7 +171,12 @@ while [ $# -gt 0 ] && [ "$1" != -- ]; do
 done
 [ $# -eq 0 ] || shift
 
-[ ${#folders[@]} -gt 0 ] || [ -n "$quick" ] || NATIVE=${NATIVE:-1}
+if [ "${QUICK:-}" = 0 ] || [ -n "${FULL:-}" ]; then quick=; unset QUICK; fi
+[ -z "$quick" ] || export QUICK=1 RunAnalyzers=${RunAnalyzers:-false}
+short=$quick
+[ ${#folders[@]} -eq 0 ] && [ -z "${NEEDS:-}" ] || short=
+
+[ ${#folders[@]} -gt 0 ] || [ -n "$short" ] || NATIVE=${NATIVE:-1}
 if [ ${#folders[@]} -gt 0 ]; then needs=${NEEDS:-sdk programs extras releases}; else needs=${NEEDS:-sdk} folders=("${all_projects[@]}"); fi
 for need in $needs; do
   [[ $need =~ ^(sdk|programs|extras|releases)$ ]] ||
@@ -185,9 +191,8 @@ mkdir -p "$logs"
 # Most processes run for only a few seconds, so dynamic PGO would use a third of the CPU time.
 export DOTNET_TieredPGO=0
 omitted=
-if [ -n "$quick" ]; then
+if [ -n "$short" ]; then
   folders=("${quick_projects[@]}" "${mixed_projects[@]}")
-  export QUICK=1 RunAnalyzers=${RunAnalyzers:-false}
   build
   publish_server
   report_until_exit
@@ -220,6 +225,7 @@ else
   [[ ${folders[*]} != *Integration/* ]] || publish_server
   report_until_exit
   run_lanes "$@"
+  [ -z "$quick" ] || echo 'These were the quick settings; QUICK=0 adds the analyzers, more random cases and the slowest tests.'
 fi
 [ -z "$omitted" ] || echo "Not run, because they need other programs, which \`make test-all\` installs:$omitted"
 

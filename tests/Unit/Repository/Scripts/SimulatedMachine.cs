@@ -19,7 +19,7 @@ internal sealed class SimulatedMachine : IDisposable
     public SimulatedMachine()
     {
         foreach (var folder in new[] { "bin", "state/content", "home" }) Directory.CreateDirectory(PathOf(folder));
-        foreach (var command in BasicCommands.Split(' ')) File.CreateSymbolicLink(PathOf($"bin/{command}"), FindProgram(command));
+        Link(BasicCommands.Split(' '));
         foreach (var program in Directory.EnumerateFiles(Path.Combine(Repository.Root, "tests/Unit/Repository/Scripts/Programs")))
             File.Copy(program, PathOf($"bin/{Path.GetFileName(program)}"));
         foreach (var script in ScriptsOf("operator/deploy")) CopyIntoRepository(script);
@@ -122,11 +122,17 @@ internal sealed class SimulatedMachine : IDisposable
 
     public static string Read(string path) => File.ReadAllText(FullPath(path));
 
-    private void CopyIntoRepository(string path)
+    public void CopyIntoRepository(string path)
     {
         var copy = PathOf($"repository/{path}");
         Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
         File.Copy(Path.Combine(Repository.Root, path), copy);
+    }
+
+    /// <summary>Adds programs of the real machine.</summary>
+    public void Link(params string[] programs)
+    {
+        foreach (var program in programs) File.CreateSymbolicLink(PathOf($"bin/{program}"), FindProgram(program));
     }
 
     private static string FindProgram(string name) =>

@@ -2,7 +2,7 @@
 
 using System.Text.RegularExpressions;
 
-namespace Raft.Documentation.Tests;
+namespace Raft.ReferencePages.Tests;
 
 /// <summary>
 /// A page in <c>docs/reference</c>. Table rows that start with a name in backticks are generated from the code; headings, the order of the

@@ -4,10 +4,11 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using Raft.KeyValue;
 using Raft.Node;
+using Raft.Processes;
 using Raft.Server.Options;
 using YamlDotNet.RepresentationModel;
 
-namespace Raft.Documentation.Tests;
+namespace Raft.ReferencePages.Tests;
 
 /// <summary>Verifies that the reference pages describe the current code. <c>make docs-update</c> rewrites them.</summary>
 public sealed partial class ReferencePageTests
@@ -90,6 +91,7 @@ public sealed partial class ReferencePageTests
     }
 
     [Fact]
+    [Trait("Starts", "few")]
     public async Task The_metrics_reference_is_up_to_date()
     {
         await using var cluster = await LocalCluster.StartAsync(ServerProgram.Raft, size: 2);

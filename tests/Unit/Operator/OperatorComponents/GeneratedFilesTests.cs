@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 using Raft.Operator.Extensions.CustomResources;
 using Raft.Operator.Host.Generation;
 
-namespace Raft.Operator.Host.Tests.Charts;
+namespace Raft.OperatorComponents.Tests;
 
 public sealed class GeneratedFilesTests
 {
