@@ -8,7 +8,7 @@ set -euo pipefail
 
 micromamba=$(command -v micromamba) || { echo 'micromamba is missing; run .github/install-micromamba.sh first' >&2; exit 1; }
 options=(
-  --rm --init --env CI --volume "$PWD:$PWD" --workdir "$PWD"
+  --rm --init --env CI --env PINNED_ETCD --volume "$PWD:$PWD" --workdir "$PWD"
   --volume "$DOTNET_ROOT:/usr/share/dotnet" --env DOTNET_ROOT=/usr/share/dotnet --volume "$micromamba:/usr/local/bin/micromamba:ro"
   # The tests create network namespaces, mounts and cgroups.
   --privileged --cgroupns=host

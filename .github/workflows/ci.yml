@@ -7,7 +7,7 @@ permissions: {contents: read}
 concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: true
-env: {CI: "true"}
+env: {CI: "true", PINNED_ETCD: "1"}
 jobs:
   lint:
     runs-on: ubuntu-24.04
@@ -18,6 +18,15 @@ jobs:
         with: {global-json-file: global.json}
       - run: .github/install-micromamba.sh
       - run: make lint
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/setup-dotnet@67a3573c9a986a3f9c594539f4ab511d57bb3ce9 # v4.3.1
+        with: {global-json-file: global.json}
+      - run: make audit
+      - run: make audit UseKubeOpsPackage=true # the packages that releases use
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -50,6 +59,22 @@ jobs:
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: failure()
         with: {name: programs-logs, path: artifacts/tests}
+  differential:
+    # The job above compares the server with etcd 3.5.
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/setup-dotnet@67a3573c9a986a3f9c594539f4ab511d57bb3ce9 # v4.3.1
+        with: {global-json-file: global.json}
+      - name: Select etcd 3.7
+        run: |
+          etcd=$(operator/deploy/etcd-release.sh 3.7.1)
+          echo "RAFT_ETCD=$etcd" >> "$GITHUB_ENV"
+      - run: NATIVE=1 tests/run.sh Differential
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        if: failure()
+        with: {name: differential-logs, path: artifacts/tests}
   kubeops:
     # Tests the operator against the published KubeOps packages. The jobs above run the same tests against operator/KubeOps.
     runs-on: ubuntu-24.04
@@ -62,7 +87,7 @@ jobs:
       - run: .github/install-micromamba.sh
       - run: make build
       - run: git diff --exit-code # the build must not modify the tracked lock files
-      - run: make test PROJECT="Unit/Operator Integration/Operator"
+      - run: make test PROJECT="Unit/Operator Integration/Operator" QUICK=0
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: failure()
         with: {name: kubeops-logs, path: artifacts/tests}

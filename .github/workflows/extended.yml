@@ -8,7 +8,7 @@ jobs:
   extended:
     runs-on: ubuntu-24.04
     timeout-minutes: 330
-    env: {CI: "true"}
+    env: {CI: "true", PINNED_ETCD: "1"}
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with: {fetch-depth: 0} # The upgrade test builds the releases.

@@ -22,20 +22,32 @@ is_usable() {
   [[ $("$1/etcd" --version 2>&1) =~ ^etcd\ Version:\ 3\.5\.([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge $patch_min ]
 }
 
+install_from() {
+  local program
+  mkdir -p "$home"
+  for program in "${programs[@]}"; do
+    install -m 755 "$1/$program" "$home/$program.new" && mv "$home/$program.new" "$home/$program" || return 1
+  done
+}
+
 fetch_from() {
-  local unpacked=$work/$1/usr/bin program
+  local unpacked=$work/$1/usr/bin
   echo "fetching etcd from Debian $1 ..." >&2
   unpack_packages "$1" "$work/$1" etcd-server etcd-client || return 1
   is_usable "$unpacked" || { echo "skipping Debian $1: $("$unpacked/etcd" --version 2>&1 | sed -n 1p)" >&2; return 1; }
-  mkdir -p "$home"
-  for program in "${programs[@]}"; do
-    install -m 755 "$unpacked/$program" "$home/$program.new" && mv "$home/$program.new" "$home/$program" || return 1
-  done
+  install_from "$unpacked"
 }
 
 echo "$home/etcd"
 is_usable "$home" || lock_cache etcd
 ! is_usable "$home" || exit 0
+
+# Debian has a recent 3.5 only in suites that keep changing, so the workflows ask for a pinned release from GitHub.
+if [ "${PINNED_ETCD:-}" = 1 ]; then
+  pinned=$("$here/etcd-release.sh" "3.5.$patch_min")
+  install_from "$(dirname "$pinned")"
+  exit
+fi
 
 if command -v apt-get > /dev/null; then
   work=$(mktemp -d)
@@ -46,5 +58,5 @@ if command -v apt-get > /dev/null; then
 fi
 
 echo "found no Debian package with etcd 3.5.$patch_min or a later 3.5 that runs on this machine" >&2
-echo "  put etcd, etcdutl and etcdctl of such a release into $home" >&2
+echo "  set PINNED_ETCD=1 to download one from GitHub, or put its etcd, etcdutl and etcdctl into $home" >&2
 exit 1

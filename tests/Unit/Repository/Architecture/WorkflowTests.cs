@@ -9,7 +9,8 @@ public sealed partial class WorkflowTests
     private const string Installer = ".github/install-micromamba.sh";
 
     /// <summary>The targets for which GitHub's runners have all tools. Any other target is assumed to need micromamba.</summary>
-    private static readonly HashSet<string> TargetsWithoutMicromamba = ["build", "images", "lab", "package", "test", "test-servers"];
+    private static readonly HashSet<string> TargetsWithoutMicromamba =
+        ["audit", "build", "images", "lab", "package", "test", "test-servers"];
 
     [Fact]
     public void Each_job_installs_micromamba_before_a_target_needs_it()
