@@ -79,6 +79,13 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
         context.Features.Get<ResponseReservation>()?.AwaitSendAsync(sending, Patience + TimeSpan.FromSeconds(bytes / SlowBytesPerSecond))
         ?? sending;
 
+    /// <summary>Releases the memory of a call's reads before the call ends, once their results have been sent.</summary>
+    public static void ReleaseReads(HttpContext context)
+    {
+        var reservation = context.Features.Get<ResponseReservation>();
+        reservation?.Release(reservation.ReadBytes);
+    }
+
     /// <summary>
     /// Declares that the response of this call will be converted to JSON. The call reserves memory for all copies in one step, because
     /// reserving it incrementally could deadlock with other calls.

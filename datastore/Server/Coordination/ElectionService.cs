@@ -67,11 +67,13 @@ internal sealed class ElectionService(CoordinationCalls calls, ResponseBudget re
         {
             var queue = new WaiterQueue(call, request.Name);
             var checkAccess = await call.CreateAccessCheckAsync(queue.First);
-            Task SendAsync(ResponseHeader header, Protocol.Etcd.KeyValue leader)
+            async Task SendAsync(ResponseHeader header, Protocol.Etcd.KeyValue leader)
             {
                 checkAccess();
+                var (http, bytes) = (context.GetHttpContext(), leader.Value.Length);
                 var sending = responseStream.WriteAsync(new LeaderResponse { Header = header, Kv = leader }, call.Ended);
-                return responses.AwaitSendAsync(sending, context.GetHttpContext(), leader.Value.Length);
+                await ResponseBudget.AwaitResponseAsync(responses.AwaitSendAsync(sending, http, bytes), http, bytes);
+                ResponseBudget.ReleaseReads(http);
             }
 
             while (true)

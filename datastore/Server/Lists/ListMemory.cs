@@ -72,7 +72,7 @@ internal sealed class ListMemory(ResponseBudget budget, HttpContext context, Tim
     {
         _turn?.Dispose();
         _spare?.Dispose();
-        context.Features.Get<ResponseReservation>()?.Dispose(); // the index of a sorted list
+        ResponseBudget.ReleaseReads(context); // the index of a sorted list
     }
 
     private (Reservation Turn, Reservation Spare) Open() => (_turn, _spare) = budget.CreateListReservations(context, _isShort is true);

@@ -145,9 +145,11 @@ internal sealed class ListSender(
             _memory.Free(await round.EndAsync());
         }
 
-        var bytesPerRound = (SentBytes - sentBefore) * (RoundTime / (ClientTime - waitedBefore));
-        _roundBytes = (long)Math.Min(bytesPerRound, RoundBytesMax);
-        var isViewOld = time.GetElapsedTime(_viewOpened) > ViewTimeMax || source.Stopping.IsCancellationRequested;
+        // A round at most doubles, because even a slow client seems fast while its socket has room. A stopping member reads nothing ahead.
+        var isStopping = source.Stopping.IsCancellationRequested;
+        var growth = isStopping ? 0 : Math.Min(2, RoundTime / (ClientTime - waitedBefore));
+        _roundBytes = (long)Math.Min((SentBytes - sentBefore) * growth, RoundBytesMax);
+        var isViewOld = isStopping || time.GetElapsedTime(_viewOpened) > ViewTimeMax;
         if (!_memory.EndTurn() || _roundBytes < RoundBytesMax || isViewOld)
         {
             Ahead.Discard();

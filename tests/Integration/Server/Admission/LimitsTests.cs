@@ -80,6 +80,22 @@ public sealed class LimitsTests
     }
 
     [Fact]
+    public async Task An_observer_keeps_no_memory_for_a_large_value_that_it_has_received()
+    {
+        await using var server = await InProcessServer.StartAsync();
+        using var channel = GrpcChannel.ForAddress(server.ClientUrl);
+        var put = new PutRequest { Key = Bytes("race/1"), Value = ByteString.CopyFrom(new byte[100_000]) };
+        await new KV.KVClient(channel).PutAsync(put, cancellationToken: Stop);
+
+        using var observer = new Protocol.Etcd.Elections.Election.ElectionClient(channel)
+            .Observe(new() { Name = Bytes("race") }, cancellationToken: Stop);
+        Assert.True(await observer.ResponseStream.MoveNext(Stop));
+
+        var budget = server.Application.Services.GetRequiredService<ResponseBudget>();
+        await Until.TrueAsync("the memory is free", () => budget.ReservedBytes == 0);
+    }
+
+    [Fact]
     public async Task Rejects_writes_that_exceed_the_key_limit()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--max-request-keys=100", "--max-txn-ops=200");
