@@ -9,17 +9,18 @@ using Raft.Robustness.Tests.Checks;
 using Raft.Robustness.Tests.Faults;
 using Raft.Robustness.Tests.Testbed;
 using Raft.Robustness.Tests.Workload;
+using Raft.Robustness.Tests.Workload.Lists;
 
 namespace Raft.Robustness.Tests;
 
 /// <summary>
 /// Runs clients against a cluster of real processes while faults are injected. While a single member has a fault, the others must accept
 /// writes. After each round, all faults are healed. Then all clients must be served within a time limit, abandoned leases must expire, all
-/// members must have the same data, no member may have exited unexpectedly, and the responses and watch events must be consistent.
+/// members must have the same data, no member may have exited unexpectedly, and the responses, events and lists must be consistent.
 /// </summary>
 internal sealed class RobustnessRun(TestbedCluster cluster, TestbedSetup setup, Action<string> report)
 {
-    private const int Clients = 12;
+    private const int Clients = 13;
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan ProgressTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PauseBetweenFaults = TimeSpan.FromSeconds(1);
@@ -49,10 +50,13 @@ internal sealed class RobustnessRun(TestbedCluster cluster, TestbedSetup setup, 
         using var stopping = new CancellationTokenSource();
         var started = _clock.Elapsed;
         string Generation() => $"{round}.{(int)((_clock.Elapsed - started) / GenerationDuration)}";
+        var listed = new ListedKeys(round, new Random(seed + round));
         var clients = Enumerable.Range(0, Clients)
-            .Select(number => new RecordingClient(number, seed + number, cluster.All, history, _clock, ReportViolation)).ToList();
+            .Select(number => new RecordingClient(
+                number, seed + number, cluster.All, history, _clock, ReportViolation, number == Clients - 1 ? listed : null)).ToList();
         using var goClient = new GoClient(cluster.All, history, _clock, ReportViolation);
         await using var backgroundClients = new BackgroundClients(seed + Clients, cluster.All, firstRevision, _clock, ReportViolation);
+        await using var caches = new CachingClients(setup, cluster.All, listed.Range, firstRevision, ReportViolation);
         try
         {
             var restarting = cluster.RestartExitedMembersAsync(stopping.Token);
@@ -95,10 +99,18 @@ internal sealed class RobustnessRun(TestbedCluster cluster, TestbedSetup setup, 
         if (!await backgroundClients.WaitForRevisionAsync(lastRevision, new ActiveTimeout(ProgressTimeout)))
             ReportViolation(
                 $"not every watcher has received all events up to revision {lastRevision}: {backgroundClients}\n{await DescribeAsync()}");
+        if (await caches.FindLaggingAsync(lastRevision, new ActiveTimeout(ProgressTimeout)) is { } lagging)
+            ReportViolation($"a cache was not compared with a list of revision {lastRevision}: {lagging}\n{await DescribeAsync()}");
+        report($"  {caches}");
         if (cluster.UnexpectedExits.Concat(_violations).ToList() is { Count: > 0 } violations)
             throw new RobustnessException(string.Join('\n', violations));
         Check(history.Operations, firstRevision, backgroundClients, lastRevision);
+        await DeleteAsync(listed.Range);
     }
+
+    /// <summary>Keeps the lists of a long run from filling the volumes.</summary>
+    private Task DeleteAsync(RangeRequest range) => cluster.CallAnyMemberAsync(new ActiveTimeout(ProgressTimeout), async member =>
+        await member.KeyValue.DeleteRangeAsync(new() { Key = range.Key, RangeEnd = range.RangeEnd }, deadline: TestbedCluster.Deadline(5)));
 
     private void ReportViolation(string violation)
     {

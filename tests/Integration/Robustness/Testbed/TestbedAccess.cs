@@ -18,6 +18,9 @@ internal sealed class TestbedAccess
     /// <summary>A user whose program never closes anything.</summary>
     public const string Careless = "careless";
 
+    /// <summary>A user who logs in with a password.</summary>
+    public const string Gateway = "gateway", GatewayPassword = "secret";
+
     private readonly string _folder;
 
     public TestbedAccess(string folder, string[] addresses)
@@ -68,6 +71,8 @@ internal sealed class TestbedAccess
 
         await CallAsync(auth => auth.UserAddAsync(new() { Name = Careless, Options = new() { NoPassword = true } }));
         await CallAsync(auth => auth.UserGrantRoleAsync(new() { User = Careless, Role = Client }));
+        await CallAsync(auth => auth.UserAddAsync(new() { Name = Gateway, Password = GatewayPassword }));
+        await CallAsync(auth => auth.UserGrantRoleAsync(new() { User = Gateway, Role = Client }));
         await CallAsync(auth => auth.RoleGrantPermissionAsync(
             new() { Name = Client, Perm = new() { PermType = Permission.Types.Type.Readwrite, Key = all, RangeEnd = all } }));
         await CallAsync(auth => auth.AuthEnableAsync(new()));

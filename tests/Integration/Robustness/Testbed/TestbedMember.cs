@@ -80,14 +80,18 @@ internal sealed class TestbedMember : IAsyncDisposable
         DisposeHttpClient = true,
         InitialReconnectBackoff = TimeSpan.FromMilliseconds(100),
         MaxReconnectBackoff = TimeSpan.FromSeconds(1),
-        HttpHandler = new SocketsHttpHandler
-        {
-            SslOptions = Access?.OptionsFor(user) ?? new(),
-            ConnectTimeout = TimeSpan.FromSeconds(1),
-            KeepAlivePingDelay = TimeSpan.FromSeconds(2),
-            KeepAlivePingTimeout = TimeSpan.FromSeconds(2),
-        },
+        MaxReceiveMessageSize = null,
+        HttpHandler = CreateHandler(user),
     });
+
+    public SocketsHttpHandler CreateHandler(string user) => new()
+    {
+        SslOptions = Access?.OptionsFor(user) ?? new(),
+        UseProxy = false,
+        ConnectTimeout = TimeSpan.FromSeconds(1),
+        KeepAlivePingDelay = TimeSpan.FromSeconds(2),
+        KeepAlivePingTimeout = TimeSpan.FromSeconds(2),
+    };
 
     /// <summary>
     /// Starts the server as a member of a new cluster, or to join an existing one. If its disk contains data, it keeps its existing

@@ -30,8 +30,10 @@ internal sealed record TestbedSetup(int Seed, DataFolders SkippedSyncs = DataFol
     /// <summary>Whether two of the first members run the previous release, until a fault replaces them.</summary>
     public bool HasPreviousRelease => Seed / 6 % 2 == 1;
 
+    public bool StartsWithPreviousRelease(int member) => HasPreviousRelease && member is (1 or 2);
+
     /// <summary>Returns a member's program, and the flags that depend on its release.</summary>
-    public string[] FindServer(int member, bool isFounder) => HasPreviousRelease && isFounder && member > 0
+    public string[] FindServer(int member, bool isFounder) => isFounder && StartsWithPreviousRelease(member)
         ? [ToolCache.GetPath("releases/previous/Server/Raft.Server", "tests/build-releases.sh previous")]
         : [ServerProgram.Raft.Path, $"--log-retention={(member % 2 == 0 ? "0" : "1h")}"];
 

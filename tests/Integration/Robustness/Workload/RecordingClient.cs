@@ -19,7 +19,7 @@ internal sealed class RecordingClient : IDisposable
     private readonly History _history;
     private readonly Stopwatch _clock;
     private readonly Random _random;
-    private readonly RequestMix _mix;
+    private readonly IRequestMix _mix;
     private readonly FailoverConnections _connections;
     private readonly IRequestSender _sender;
     private long _lastResponse;
@@ -30,14 +30,16 @@ internal sealed class RecordingClient : IDisposable
     /// <param name="history">The history that records the requests.</param>
     /// <param name="clock">The history clock, in microseconds.</param>
     /// <param name="reportViolation">Called if a repeated request returns a different response.</param>
+    /// <param name="mix">The requests, or null for a <see cref="RequestMix"/>.</param>
     public RecordingClient(
-        int number, int seed, IReadOnlyList<TestbedMember> members, History history, Stopwatch clock, Action<string> reportViolation)
+        int number, int seed, IReadOnlyList<TestbedMember> members, History history, Stopwatch clock, Action<string> reportViolation,
+        IRequestMix? mix = null)
     {
         _number = number;
         _history = history;
         _clock = clock;
         _random = new Random(seed);
-        _mix = new RequestMix(number, _random);
+        _mix = mix ?? new RequestMix(number, _random);
         PinnedTo = number < members.Count ? members[number] : null;
         _connections = new FailoverConnections(members, number, PinnedTo is not null);
         _sender = PinnedTo is not null || number % members.Count == 0

@@ -4,11 +4,21 @@ using Raft.Linearizability;
 
 namespace Raft.Robustness.Tests.Workload;
 
+internal interface IRequestMix
+{
+    Request Next(string generation);
+
+    /// <summary>Receives the response to a request, on which later requests may depend.</summary>
+    void Learn(Request request, Response response)
+    {
+    }
+}
+
 /// <summary>
 /// Generates random requests for one client. All clients use the same few keys, so that their requests conflict. The keys change
 /// periodically to keep the histories short enough to check. Every written value is unique.
 /// </summary>
-internal sealed class RequestMix(int client, Random random)
+internal sealed class RequestMix(int client, Random random) : IRequestMix
 {
     private const int Keys = 12;
     private readonly Dictionary<string, Observation> _seen = [];
