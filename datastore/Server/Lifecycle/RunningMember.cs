@@ -189,7 +189,13 @@ internal sealed class RunningMember : IAsyncDisposable
         using var view = Node.Store.OpenView();
         return new()
         {
-            Header = new() { ClusterId = Identity.ClusterId, MemberId = Identity.MemberId, Revision = view.Revision },
+            Header = new()
+            {
+                ClusterId = Identity.ClusterId,
+                MemberId = Identity.MemberId,
+                Revision = view.Revision,
+                RaftTerm = Node.Status.Consensus.Term.Value,
+            },
             State = view.Standby,
             NowUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
             CompactedRevision = view.CompactedRevision,

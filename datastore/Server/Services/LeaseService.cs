@@ -108,12 +108,12 @@ internal sealed class LeaseService(
             // Read the keys on this member. Sending them from the leader would delay replication if the lease has millions of keys.
             await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
             var identity = await callers.AuthenticateAsync(member, context);
-            response.Keys.AddRange(await reads.RunAsync(
-                context.GetHttpContext(), (member, identity, request.ID),
-                static (read, report) => ReadKeys(read.member, read.identity, read.ID, report)));
+            response = await reads.RunAsync(
+                context.GetHttpContext(), (member, identity, response),
+                static (read, report) => WithKeys(read.member, read.identity, read.response, report));
         }
 
-        response.Header = member.CompleteHeader(null);
+        response.Header = member.CompleteHeader(response.Header);
         return response;
     }
 
@@ -126,18 +126,21 @@ internal sealed class LeaseService(
             context.GetHttpContext(), (member, identity), static (read, report) => ReadLeases(read.member, read.identity, report));
     }
 
-    private static List<ByteString> ReadKeys(RunningMember member, AuthIdentity? identity, long lease, ReadProgress report)
+    /// <summary>Returns a lease with its keys and their revision. The lease may have ended since the leader reported its TTL.</summary>
+    private static LeaseTimeToLiveResponse WithKeys(
+        RunningMember member, AuthIdentity? identity, LeaseTimeToLiveResponse lease, ReadProgress report)
     {
         using var view = member.Node.Store.OpenView();
-        var keys = new List<ByteString>();
-        foreach (var key in view.LeaseKeys(lease).Select(static key => UnsafeByteOperations.UnsafeWrap(key)))
+        var response = view.FindLease(lease.ID) is null ? new() { ID = lease.ID, TTL = -1 } : lease.Clone();
+        response.Header = new ResponseHeader { Revision = view.Revision };
+        foreach (var key in view.LeaseKeys(lease.ID).Select(static key => UnsafeByteOperations.UnsafeWrap(key)))
         {
             RequireReadable(view.Auth, identity, key);
             report.OnPart(key.Length);
-            keys.Add(key);
+            response.Keys.Add(key);
         }
 
-        return keys;
+        return response;
     }
 
     private static LeaseLeasesResponse ReadLeases(RunningMember member, AuthIdentity? identity, ReadProgress report)
@@ -177,8 +180,10 @@ internal sealed class LeaseService(
     /// </summary>
     private static async Task<LeaseKeepAliveResponse> RenewAsync(RunningMember member, LeaseKeepAliveRequest request)
     {
+        // As in etcd, take the revision first. A later one could be that of the lease's revocation.
+        var header = member.CompleteHeader(null);
         var response = await member.Node.RenewLeaseAsync(request);
-        response.Header = member.CompleteHeader(null);
+        response.Header = header;
         return response;
     }
 
