@@ -15,11 +15,11 @@ internal class CommittedState
     /// <param name="ordered">A view of the ordered store.</param>
     /// <param name="cache">The cache of current versions, if any.</param>
     /// <param name="auth">The most recently loaded users and roles. They are reloaded if their version does not match this state.</param>
-    public CommittedState(IOrderedReader ordered, IVersionCache? cache, AuthState auth)
+    public CommittedState(IOrderedReader ordered, IVersionCache? cache, AuthState auth, StoreSizes sizes)
     {
         (Ordered, _auth) = (ordered, auth);
         State = StoreState.Read(ordered);
-        Reader = new CommittedReader(ordered, cache, State.Revision);
+        Reader = new CommittedReader(ordered, cache, State.Revision) { Sizes = sizes };
     }
 
     public IOrderedReader Ordered { get; }

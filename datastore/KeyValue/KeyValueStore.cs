@@ -48,9 +48,9 @@ public sealed class KeyValueStore
     {
     }
 
-    internal KeyValueStore(IOrderedStore ordered, SessionLimits sessionLimits, IVersionCache? cache = null)
+    internal KeyValueStore(IOrderedStore ordered, SessionLimits sessionLimits, IVersionCache? cache = null, StoreSizes? sizes = null)
     {
-        (_ordered, _sessionLimits, _cache) = (ordered, sessionLimits, cache);
+        (_ordered, _sessionLimits, _cache, Sizes) = (ordered, sessionLimits, cache, sizes ?? StoreSizes.Default);
         State = StoreState.Read(ordered);
         (Auth, Quotas, Standby) = (AuthState.Load(Reader, State.Auth), QuotaSet.Load(Reader), StandbyTable.Load(Reader));
         _latest = RevisionTimes.ReadBack(Reader, Revision).FirstOrDefault();
@@ -82,7 +82,9 @@ public sealed class KeyValueStore
 
     internal StoreState State { get; private set; }
 
-    private CommittedReader Reader => new(_ordered, _cache, State.Revision);
+    internal StoreSizes Sizes { get; }
+
+    private CommittedReader Reader => new(_ordered, _cache, State.Revision) { Sizes = Sizes };
 
     /// <summary>Starts a transaction. Only one transaction can be open at a time, so any uncommitted transaction is discarded.</summary>
     public StoreTransaction Begin() => new(_overlay, Reader, State, Auth, Quotas, _sessionLimits, _latest, Standby);
@@ -108,7 +110,7 @@ public sealed class KeyValueStore
     }
 
     /// <summary>Opens a view of the committed data.</summary>
-    public StoreView OpenView() => new(new CommittedState(_ordered.OpenView(), _cache, Auth));
+    public StoreView OpenView() => new(new CommittedState(_ordered.OpenView(), _cache, Auth, Sizes));
 
     /// <summary>Reloads the state after a snapshot has replaced the contents of the ordered store.</summary>
     public void Reload()

@@ -65,7 +65,7 @@ internal sealed class EventLoop
         _ports = ports;
         _drainTicks = DrainTimeouts * options.Consensus.ElectionTicks;
         Inbox = new Inbox(options, ports.Wake);
-        Store = new ConcurrentStore(ports.State, options.VersionCacheBytes);
+        Store = new ConcurrentStore(ports.State, options.VersionCacheBytes, options.StoreSizes);
         Watches = new WatchHub(Store, options.Watching);
         Membership = new MembershipView(options, ports);
         _applier = new Applier(Store, Membership.Directory, Watches, _proposalQueue, options.KeysPerIterationMax, options.VersionRules);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.KeyValue.Ports;
 using Raft.Protocol.Etcd;
 using Raft.Serving.Watching;
 
@@ -112,6 +113,9 @@ public sealed record NodeOptions
 
     /// <summary>Whether this member keeps the cluster version from rising, so that a rollback stays possible.</summary>
     public bool HoldsClusterVersion { get; init; }
+
+    /// <summary>The sizes at which the store changes its method. Only tests replace them.</summary>
+    internal StoreSizes StoreSizes { get; init; } = StoreSizes.Default;
 
     /// <summary>The rules for cluster versions. Only tests replace them.</summary>
     internal VersionRules VersionRules { get; init; } = VersionRules.Standard;

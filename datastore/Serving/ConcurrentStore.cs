@@ -49,15 +49,17 @@ public sealed class ConcurrentStore : IDisposable
     /// <param name="ordered">The ordered store that holds the data. The caller is responsible for disposing of it.</param>
     /// <param name="cacheBytes">The approximate size of the cache of current versions, in bytes.</param>
     /// <exception cref="InvalidDataException">The data format is not supported.</exception>
-    public ConcurrentStore(IOrderedStore ordered, long cacheBytes = DefaultCacheBytes)
+    public ConcurrentStore(IOrderedStore ordered, long cacheBytes = DefaultCacheBytes, StoreSizes? sizes = null)
     {
         _ordered = ordered;
         _cache = new VersionCache(cacheBytes);
-        _store = new KeyValueStore(ordered, SessionLimits.Default, _cache);
+        _store = new KeyValueStore(ordered, SessionLimits.Default, _cache, sizes);
         (_auth, _quotas, _standby) = (_store.Auth, _store.Quotas, _store.Standby);
-        _summaries = new KeySummaries(Revision, OpenView, RetireView);
+        _summaries = new KeySummaries(Revision, Sizes, OpenView, RetireView);
         _live = new LiveSize(OpenView);
     }
+
+    public StoreSizes Sizes => _store.Sizes;
 
     /// <summary>The current revision. Intended for the writer; readers use the revision of their view.</summary>
     public long Revision => _store.Revision;
@@ -142,7 +144,7 @@ public sealed class ConcurrentStore : IDisposable
         if (current is not null && current.Commits == commits && current.TryAcquire())
             return new StoreView(current);
 
-        var opened = new SharedView(_ordered.OpenView(), _cache, Auth, commits) { Counts = _counts };
+        var opened = new SharedView(_ordered.OpenView(), _cache, Auth, Sizes, commits) { Counts = _counts };
         opened.Summary = _summaries.Find(opened.State.Revision);
         var view = new StoreView(opened);
         Share(opened, current);
@@ -158,7 +160,7 @@ public sealed class ConcurrentStore : IDisposable
     {
         _store.Reload();
         _counts = new();
-        _summaries = new KeySummaries(Revision, OpenView, RetireView);
+        _summaries = new KeySummaries(Revision, Sizes, OpenView, RetireView);
         PublishState();
         _live = new LiveSize(OpenView);
         Tokens.Clear();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue;
+using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
 
 namespace Raft.Serving;
@@ -8,11 +9,9 @@ namespace Raft.Serving;
 /// <summary>Keeps the <see cref="KeySummary"/> of a store current, and refines it without delaying the writer. Thread-safe.</summary>
 public sealed class KeySummaries
 {
-    /// <summary>The number of keys that one refinement scans. It bounds the commits that must be kept in the meantime.</summary>
-    private const int StepKeys = 32_768;
-
     private const int RunsPerChange = 16;
 
+    private readonly StoreSizes _sizes;
     private readonly Func<StoreView> _openView;
     private readonly Action _refined;
     private readonly SummaryRefinement _refinement = new();
@@ -27,10 +26,10 @@ public sealed class KeySummaries
     private long _changes;
 
     /// <param name="refined">Called when new views would get a better summary.</param>
-    internal KeySummaries(long revision, Func<StoreView> openView, Action refined)
+    internal KeySummaries(long revision, StoreSizes sizes, Func<StoreView> openView, Action refined)
     {
         var summary = KeySummary.Unscanned(revision);
-        (_latestAndPrevious, _openView, _refined) = (new(summary, summary), openView, refined);
+        (_latestAndPrevious, _sizes, _openView, _refined) = (new(summary, summary), sizes, openView, refined);
     }
 
     /// <summary>The totals of all keys, or null until <see cref="Refine"/> has scanned them once.</summary>
@@ -38,7 +37,7 @@ public sealed class KeySummaries
 
     /// <summary>Whether <see cref="Refine"/> is worth its cost. It examines every run, so a large store waits for more changes.</summary>
     public bool NeedsRefinement =>
-        !Latest.IsComplete || Volatile.Read(ref _changes) >= Math.Max(SummaryRefinement.RunKeys, Latest.RunCount / RunsPerChange);
+        !Latest.IsComplete || Volatile.Read(ref _changes) >= Math.Max(_sizes.RunKeys, Latest.RunCount / RunsPerChange);
 
     /// <summary>Held from the announcement of a commit until it is written, so that a refinement knows which commits it sees.</summary>
     internal Lock Gate { get; } = new();
@@ -61,7 +60,7 @@ public sealed class KeySummaries
         {
             // The revisions differ if a snapshot has replaced the data. The store is then about to replace this object.
             if (view.Revision == summary.Revision)
-                better = _refinement.Step(summary, new MeteredReader(view.Reader, new WorkObserver(onProgress)), StepKeys);
+                better = _refinement.Step(summary, new MeteredReader(view.Reader, new WorkObserver(onProgress)), _sizes.RefinementKeys);
             if (better is null)
                 Interlocked.Add(ref _changes, -changes);
         }

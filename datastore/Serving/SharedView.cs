@@ -14,8 +14,8 @@ namespace Raft.Serving;
 /// <param name="cache">The cache of current versions.</param>
 /// <param name="auth">The current users and roles.</param>
 /// <param name="commits">The number of commits before the view was opened.</param>
-internal sealed class SharedView(IOrderedReader ordered, IVersionCache cache, AuthState auth, long commits)
-    : CommittedState(ordered, cache, auth)
+internal sealed class SharedView(IOrderedReader ordered, IVersionCache cache, AuthState auth, StoreSizes sizes, long commits)
+    : CommittedState(ordered, cache, auth, sizes)
 {
     /// <summary>The reference count. The creator holds the initial reference.</summary>
     private int _references = 1;

@@ -14,13 +14,7 @@ namespace Raft.KeyValue.History;
 internal sealed class ChangeQuery(
     MeteredReader reader, StoreState state, ListChangesRequest request, IReadObserver? observer, long nowUnixMs)
 {
-    private const int WindowRevisions = 128;
-
-    /// <summary>About 50 ms of work. Between two pages, other reads get their turn, and the client can stop.</summary>
-    private const int PageCost = 50_000;
-
-    private const int PageBytes = 1 << 20;
-
+    private readonly StoreSizes _sizes = reader.Sizes;
     private readonly int _limit = request.Limit is > 0 and < KeyChanges.LimitMax ? (int)request.Limit : KeyChanges.LimitMax;
 
     public ListChangesResponse Run()
@@ -29,10 +23,10 @@ internal sealed class ChangeQuery(
         var page = new ListChangesResponse { OldestRevision = oldest, OldestUnixMs = RevisionTimes.Of(reader, oldest).End };
         var (last, bytes) = (request.Revision > 0 ? Math.Min(request.Revision, state.Revision) : state.Revision, 0L);
         using var scan = new ChangeScan(reader);
-        var (costMax, hasEnd) = ((long)PageCost, request.SinceUnixMs <= 0);
+        var (costMax, hasEnd) = ((long)_sizes.ChangePageCost, request.SinceUnixMs <= 0);
         while (last > oldest && reader.Cost < costMax)
         {
-            var moments = RevisionTimes.ReadBack(reader, last).TakeWhile(moment => moment.Last > last - WindowRevisions).ToList();
+            var moments = RevisionTimes.ReadBack(reader, last).TakeWhile(moment => moment.Last > last - _sizes.WindowRevisions).ToList();
 
             // Finding the end reads many moments, so it waits until the end may be near. It is not part of the page's cost.
             if (!hasEnd && moments.Exists(moment => moment.End <= request.SinceUnixMs))
@@ -42,10 +36,10 @@ internal sealed class ChangeQuery(
                 (costMax, hasEnd) = (costMax + reader.Cost - cost, true);
             }
 
-            var first = Math.Max(oldest, last - WindowRevisions) + 1;
+            var first = Math.Max(oldest, last - _sizes.WindowRevisions) + 1;
             foreach (var revision in ReadWindow(scan, first, last).Reverse().GroupBy(static found => found.Entry.Revision))
             {
-                if (page.Changes.Count > 0 && (page.Changes.Count + revision.Count() > _limit || bytes >= PageBytes))
+                if (page.Changes.Count > 0 && (page.Changes.Count + revision.Count() > _limit || bytes >= _sizes.ChangePageBytes))
                     return EndAt(revision.Key);
 
                 var start = moments.Find(moment => moment.First <= revision.Key && revision.Key <= moment.Last).Start;

@@ -18,15 +18,6 @@ namespace Raft.KeyValue.History;
 /// </remarks>
 internal sealed class HistoryVersions
 {
-    /// <summary>
-    /// The number of changes that can be scanned in the time that one lookup takes. A conservative value: the measured times are 0.25 µs
-    /// per change and 36 µs per lookup.
-    /// </summary>
-    private const int ChangesPerLookup = 64;
-
-    /// <summary>The size of the versions at which the search stops. In format 4, a small record can belong to a large value.</summary>
-    private const int FoundBytesMax = 8 * 1024 * 1024;
-
     private long _foundBytes;
 
     /// <summary>For each key, the version that its next change replaced.</summary>
@@ -45,7 +36,7 @@ internal sealed class HistoryVersions
         {
             FindBackwards(changes, reader);
             FindForwards(changes, scan, reader);
-            foreach (var index in _missing.Values.TakeWhile(_ => _foundBytes < FoundBytesMax))
+            foreach (var index in _missing.Values.TakeWhile(_ => _foundBytes < reader.Sizes.FoundBytesMax))
                 SetVersion(ref changes[index], LookUp(reader, changes[index]));
         }
         finally
@@ -60,7 +51,7 @@ internal sealed class HistoryVersions
     {
         var replacedByNext = _replacedByNext.GetAlternateLookup<ReadOnlySpan<byte>>();
         var missing = _missing.GetAlternateLookup<ReadOnlySpan<byte>>();
-        for (var i = changes.Length - 1; i >= 0 && _foundBytes < FoundBytesMax; i--)
+        for (var i = changes.Length - 1; i >= 0 && _foundBytes < reader.Sizes.FoundBytesMax; i--)
         {
             ref var change = ref changes[i];
             ref var replaced = ref CollectionsMarshal.GetValueRefOrAddDefault(replacedByNext, change.Key, out _);
@@ -90,7 +81,7 @@ internal sealed class HistoryVersions
     {
         var missing = _missing.GetAlternateLookup<ReadOnlySpan<byte>>();
         for (var read = 0;
-            scan.HasCurrent && read < ChangesPerLookup * _missing.Count && _foundBytes < FoundBytesMax;
+            scan.HasCurrent && read < reader.Sizes.ChangesPerLookup * _missing.Count && _foundBytes < reader.Sizes.FoundBytesMax;
             scan.MoveNext(), read++)
         {
             var next = new StoredChange(scan.Record);

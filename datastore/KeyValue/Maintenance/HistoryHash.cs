@@ -18,9 +18,6 @@ namespace Raft.KeyValue.Maintenance;
 /// </remarks>
 internal sealed class HistoryHash(CommittedReader reader, long revision, Action<int>? read)
 {
-    /// <summary>The number of large values that are collected, and then read in the order of their storage. They need 12 MiB.</summary>
-    private const int DeferredMax = 1 << 19;
-
     private readonly List<(long Main, int Sub, long End)> _deferred = [];
     private ulong _sum;
     private long _keys;
@@ -75,7 +72,7 @@ internal sealed class HistoryHash(CommittedReader reader, long revision, Action<
             _deferred.Add((pair.ValuePosition.Main, pair.ValuePosition.Sub, end));
         else
             AddPair(StoredVersion.PairOf(version), end);
-        if (_deferred.Count == DeferredMax)
+        if (_deferred.Count == reader.Sizes.DeferredValuesMax)
             AddDeferred();
     }
 

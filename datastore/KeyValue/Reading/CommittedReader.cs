@@ -11,6 +11,8 @@ namespace Raft.KeyValue.Reading;
 /// <param name="revision">The current revision of <paramref name="ordered"/>.</param>
 internal sealed class CommittedReader(IOrderedReader ordered, IVersionCache? cache, long revision) : IStateReader
 {
+    public StoreSizes Sizes { get; init; } = StoreSizes.Default;
+
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
         var found = cache is not null && key[0] == KeyLayout.Current ? GetCached(cache, key) : ordered.Get(key);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.KeyValue.Ports;
+
 namespace Raft.KeyValue.Reading;
 
 /// <summary>
@@ -8,13 +10,15 @@ namespace Raft.KeyValue.Reading;
 /// </summary>
 internal interface IStateReader
 {
+    StoreSizes Sizes { get; }
+
     /// <summary>Looks up a value. The returned memory remains valid and unchanged.</summary>
     bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value);
 
     /// <summary>Opens a cursor. The data must not change while it is open.</summary>
     IForwardCursor OpenCursor();
 
-    /// <inheritdoc cref="Ports.IOrderedReader.OpenCursor(byte[])"/>
+    /// <inheritdoc cref="IOrderedReader.OpenCursor(byte[])"/>
     IForwardCursor OpenCursor(byte[] end) => OpenCursor();
 }
 

@@ -23,6 +23,8 @@ internal sealed class MeteredReader(IStateReader reader, IReadObserver? observer
     /// <summary>The cost so far. Visiting a small record costs 1.</summary>
     public long Cost { get; private set; }
 
+    public StoreSizes Sizes => reader.Sizes;
+
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
         var exists = reader.TryGet(key, out value);

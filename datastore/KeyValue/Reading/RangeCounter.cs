@@ -13,6 +13,9 @@ namespace Raft.KeyValue.Reading;
 /// <param name="summary">The summary of the reader's revision.</param>
 internal sealed class RangeCounter(MeteredReader reader, KeySummary summary, IRangeCountCache pages)
 {
+    /// <inheritdoc cref="StoreSizes.ScannedKeysMax"/>
+    public int ScannedKeysMax { get; } = reader.Sizes.ScannedKeysMax;
+
     /// <param name="scan">A scan of the range that uses the same reader.</param>
     /// <param name="scanned">The number of keys that the scan has already returned.</param>
     public long Count(ByteString first, ByteString end, long revision, IPairScan scan, long scanned)

@@ -13,9 +13,6 @@ namespace Raft.KeyValue.Reading;
 /// <remarks>The count ignores filters and the limit, so the last move visits the rest of the range unless there is a counter.</remarks>
 internal sealed class RangeWalk : IResponseScan
 {
-    /// <summary>The number of keys to scan beyond the limit before using the counter. For smaller ranges, scanning is cheaper.</summary>
-    private const int ScannedKeysMax = 32;
-
     private readonly RangeRequest _request;
     private readonly long _revision;
     private readonly RangeCounter? _counter;
@@ -79,7 +76,7 @@ internal sealed class RangeWalk : IResponseScan
         for (var beyond = 1; _scan.MoveNext(); beyond++)
         {
             Count++;
-            if (_counter is null || beyond < ScannedKeysMax)
+            if (_counter is null || beyond < _counter.ScannedKeysMax)
                 continue;
             Count = _counter.Count(_request.Key, _request.RangeEnd, _revision, _scan, Count);
             if (_nextPage.Key is { } next)

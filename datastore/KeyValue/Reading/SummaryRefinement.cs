@@ -8,9 +8,6 @@ namespace Raft.KeyValue.Reading;
 /// <summary>Keeps the runs of a <see cref="KeySummary"/> near their ideal size: it splits large ones, and merges small ones.</summary>
 internal sealed class SummaryRefinement
 {
-    /// <summary>The size of a new run. With at most twice that, a count stays within the limits of a cheap read.</summary>
-    public const int RunKeys = 256;
-
     private static readonly ByteString Unbounded = ByteString.CopyFrom(0);
 
     /// <summary>Reused by each step. For ten million keys, they take megabytes, which only a full garbage collection would free.</summary>
@@ -29,12 +26,12 @@ internal sealed class SummaryRefinement
         {
             var (run, isLast) = (runs[index], index == runs.Count - 1);
             var isKnown = !isLast || summary.IsComplete;
-            if ((!isKnown || run.Totals.Keys > 2 * RunKeys) && keysMax > 0)
+            if ((!isKnown || run.Totals.Keys > 2 * reader.Sizes.RunKeys) && keysMax > 0)
             {
                 hasScanned = true;
                 isComplete |= Split(run, isLast ? Unbounded : runs[index + 1].Start, reader, refined, ref keysMax) && isLast;
             }
-            else if (isKnown && refined is [.., var previous] && previous.Totals.Keys + run.Totals.Keys <= RunKeys)
+            else if (isKnown && refined is [.., var previous] && previous.Totals.Keys + run.Totals.Keys <= reader.Sizes.RunKeys)
             {
                 refined[^1] = previous with { Totals = previous.Totals + run.Totals };
             }
@@ -55,7 +52,7 @@ internal sealed class SummaryRefinement
         for (; scan.MoveNext(); keysMax--)
         {
             var pair = new StoredPair(scan.Pair);
-            if (part.Totals.Keys == RunKeys)
+            if (part.Totals.Keys == reader.Sizes.RunKeys)
             {
                 parts.Add(part);
                 (rest, part) = (rest - part.Totals, new KeyRun(ByteString.CopyFrom(pair.Key), default));

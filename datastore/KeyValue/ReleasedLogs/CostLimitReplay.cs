@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Leases;
+using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -32,6 +33,8 @@ internal sealed class CostLimitReplay(IStateReader reader, long compacted, CostL
 
     /// <summary>The transaction's puts, or null if the sizes of single keys do not count.</summary>
     private PutSizes? _puts;
+
+    public StoreSizes Sizes => reader.Sizes;
 
     /// <summary>Returns the error with which the release rejects the command, or null. Its members recognize the errors by text.</summary>
     public static StoreError? Check(Command command, IStateReader reader, in StoreState state)

@@ -54,7 +54,7 @@ internal sealed class UsageQuery(IStateReader reader, KeySummary summary, UsageR
             }
 
             current.Bytes += RangeTotals.Of(pair).Bytes;
-            if (++current.Keys > SummaryRefinement.RunKeys)
+            if (++current.Keys > reader.Sizes.RunKeys)
             {
                 Keep(Measure(current.Prefix));
                 return Prefixes.RangeOf(current.Prefix).End;

@@ -15,9 +15,6 @@ namespace Raft.KeyValue.Writing;
 /// </remarks>
 internal static class Compaction
 {
-    /// <summary>A step ends once it has read this many bytes of changes. Other writes wait while a step reads the changes.</summary>
-    private const int StepBytes = 4 * 1024 * 1024;
-
     /// <summary>Processes up to the given number of changes. Returns the position of the next unprocessed change.</summary>
     public static ChangePosition Step(Overlay overlay, StoreState state, int maxChanges, Func<bool>? shouldStop)
     {
@@ -47,7 +44,7 @@ internal static class Compaction
             var position = KeyLayout.PositionOf(cursor.Key);
             if (!state.CompactionEnd.IsAfter(position))
                 break;
-            if (processed > 0 && (processed == maxChanges || bytes >= StepBytes || shouldStop?.Invoke() == true))
+            if (processed > 0 && (processed == maxChanges || bytes >= overlay.Sizes.CompactionStepBytes || shouldStop?.Invoke() == true))
                 return position;
 
             processed++;

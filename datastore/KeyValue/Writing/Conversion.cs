@@ -15,9 +15,6 @@ public sealed record ConversionStep(ReadOnlyMemory<byte> First, ReadOnlyMemory<b
 /// </summary>
 internal static class Conversion
 {
-    /// <summary>A step ends once it has moved this many bytes. Other writes wait for it.</summary>
-    private const int StepBytes = 1024 * 1024;
-
     public static void Begin(Overlay overlay) => overlay.Put(KeyLayout.Conversion, KeyLayout.CurrentKey([]));
 
     /// <summary>Returns null if no conversion is in progress.</summary>
@@ -32,7 +29,7 @@ internal static class Conversion
         {
             for (var exists = cursor.SeekAtOrAfter(first.Span); exists && cursor.Key[0] == KeyLayout.Current; exists = cursor.MoveNext())
             {
-                if (keys == keysMax || bytes >= StepBytes)
+                if (keys == keysMax || bytes >= overlay.Sizes.ConversionStepBytes)
                 {
                     end = cursor.Key.ToArray();
                     break;

@@ -45,6 +45,8 @@ internal sealed class Overlay : IStateReader
     /// <summary>The number of first writes that <see cref="_indices"/> lacks, and a bit for each of their keyspaces.</summary>
     private (int Count, UInt128 Keyspaces) _deferred;
 
+    public StoreSizes Sizes => _committed.Sizes;
+
     public bool IsEmpty => _writes.Count == 0;
 
     /// <summary>How much this transaction changes the total <see cref="Layout.RecordSize"/> of the keys and their history.</summary>

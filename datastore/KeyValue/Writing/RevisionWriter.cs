@@ -13,9 +13,6 @@ namespace Raft.KeyValue.Writing;
 /// </summary>
 internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<StoreEvent> events, long revision, StoreState state)
 {
-    /// <summary>The number of deletes above which they are written in bulk.</summary>
-    private const int ManyDeletes = 1_000;
-
     /// <summary>The number of writes per deleted key: the removal, the tombstone and the history record.</summary>
     private const int WritesPerDelete = 3;
 
@@ -79,7 +76,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
 
     private List<ReadOnlyMemory<byte>> WriteTombstones(List<Memory<byte>> changes)
     {
-        if (changes.Count <= ManyDeletes)
+        if (changes.Count <= overlay.Sizes.SingleDeletesMax)
             return changes.ConvertAll(WriteTombstone);
 
         List<ReadOnlyMemory<byte>> deleted = [];

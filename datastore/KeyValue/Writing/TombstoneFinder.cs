@@ -11,9 +11,6 @@ namespace Raft.KeyValue.Writing;
 /// </summary>
 internal sealed class TombstoneFinder(IStateReader reader) : IDisposable
 {
-    /// <summary>A revision with more changes than a transaction usually has is a range delete or a revocation.</summary>
-    private const int ManyChanges = 128;
-
     private IForwardCursor? _cursor;
     private bool _isFollowing;
 
@@ -32,7 +29,7 @@ internal sealed class TombstoneFinder(IStateReader reader) : IDisposable
         }
 
         // Seek only to a key that exists. Otherwise, each step could skip the same deleted entries.
-        if (_cursor is null && position.Sub >= ManyChanges)
+        if (_cursor is null && position.Sub >= reader.Sizes.TombstoneLookupsMax)
         {
             _cursor = reader.OpenCursor(KeyLayout.EndOf(KeyLayout.Deleted));
             _isFollowing = _cursor.SeekAtOrAfter(storeKey);

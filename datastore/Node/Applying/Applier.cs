@@ -20,9 +20,6 @@ namespace Raft.Node.Applying;
 /// </summary>
 internal sealed class Applier
 {
-    /// <summary>The size of the changes at which a batch ends. Small entries can replace large values.</summary>
-    private const int BatchBytes = 2 * 1024 * 1024;
-
     private readonly ConcurrentStore _store;
     private readonly MemberDirectory _directory;
     private readonly WatchHub? _watches;
@@ -67,7 +64,7 @@ internal sealed class Applier
         var applied = 0;
         foreach (var entry in entries)
         {
-            if (applied > 0 && (transaction.PendingBytes >= BatchBytes || shouldStop()))
+            if (applied > 0 && (transaction.PendingBytes >= _store.Sizes.BatchBytes || shouldStop()))
                 break;
             var proposal = _proposals.Take(entry.Id);
             if (entry.Kind == EntryKind.ConfigurationChange)

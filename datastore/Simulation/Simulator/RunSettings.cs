@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.KeyValue.Ports;
 using Raft.Serving.Watching;
 using Raft.World;
 
@@ -136,6 +137,39 @@ internal sealed record RunSettings
 
     /// <summary>The time after which a request to another member fails without a response.</summary>
     public int CallTimeoutMilliseconds { get; init; } = 3_000;
+
+    public StoreSizes StoreSizes { get; init; } = StoreSizes.Default;
+
+    /// <summary>The size of the applied entries after which the state is flushed, even if they are few.</summary>
+    public long SnapshotBytes { get; init; } = 16L * 1024 * 1024;
+
+    /// <summary>The number of keys in the first batch of a holder's revocation, or 0 to delete all at once.</summary>
+    public uint RevocationKeys { get; init; }
+
+    /// <summary>Returns these settings with some sizes so small that the few keys of a run cross them.</summary>
+    public RunSettings WithSmallSizes(SeededRandom random)
+    {
+        int Shrink(int usual, int least, int most) => random.Below(3) == 0 ? usual : random.Between(least, most);
+        return this with
+        {
+            StoreSizes = StoreSizes with
+            {
+                BatchBytes = Shrink(StoreSizes.BatchBytes, 1, 2_000),
+                SingleDeletesMax = Shrink(StoreSizes.SingleDeletesMax, 0, 2),
+                TombstoneLookupsMax = Shrink(StoreSizes.TombstoneLookupsMax, 0, 2),
+                CompactionStepBytes = Shrink(StoreSizes.CompactionStepBytes, 1, 100),
+                ConversionStepBytes = Shrink(StoreSizes.ConversionStepBytes, 1, 1_000),
+                ScannedKeysMax = Shrink(StoreSizes.ScannedKeysMax, 0, 2),
+                RunKeys = Shrink(StoreSizes.RunKeys, 1, 3),
+                RefinementKeys = Shrink(StoreSizes.RefinementKeys, 1, 5),
+                ChangesPerLookup = Shrink(StoreSizes.ChangesPerLookup, 0, 2),
+                FoundBytesMax = Shrink(StoreSizes.FoundBytesMax, 1, 100),
+            },
+            Watching = Watching with { MatchesMax = Shrink(Watching.MatchesMax, 1, 4) },
+            SnapshotBytes = random.Pick([5_000, SnapshotBytes, SnapshotBytes]),
+            RevocationKeys = (uint)random.Below(3),
+        };
+    }
 
     /// <summary>Returns these settings with a reliable network, fast disks, and members that never stop.</summary>
     public RunSettings WithoutFaults() => this with

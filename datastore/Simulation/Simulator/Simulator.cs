@@ -85,7 +85,8 @@ internal sealed class Simulator : ISimulator
 
     private static RunSettings DrawSettings(ulong seed, SeededRandom random)
     {
-        var settings = RunSettings.Draw(random.Fork());
+        var forked = random.Fork();
+        var settings = RunSettings.Draw(forked).WithSmallSizes(forked);
         return seed % 16 == 15 ? settings.WithFrequentTransfers() : settings;
     }
 

@@ -186,8 +186,9 @@ internal sealed class SimulatedLeaseHolder(ClusterUnderTest cluster, int number,
     private void Revoke()
     {
         cluster.Leases.OnRevoking(_lease);
-        var request = new LeaseRevokeRequest { ID = _lease };
-        Send($"revoke {_lease}", node => node.ProposeAsync(new Command { LeaseRevoke = request }), _ => Soon(Grant), Grant);
+        var batch = cluster.Settings.RevocationKeys is > 0 and var keys ? new RevocationBatch { Keys = keys } : null;
+        var command = new Command { LeaseRevoke = new() { ID = _lease }, RevocationBatch = batch };
+        Send($"revoke {_lease}", node => node.ProposeAsync(command), _ => Soon(Grant), Grant);
     }
 
     private void OnRenewed(long requestedAt, long ttlSeconds) => cluster.Leases.OnRenewed(_lease, requestedAt, ttlSeconds);

@@ -92,11 +92,13 @@ internal sealed class ClusterUnderTest
         RunsContinuationsInline = true,
         TransfersLeadershipBeforeRemoval = false,
         SnapshotEntries = Settings.SnapshotEntries,
+        SnapshotBytes = Settings.SnapshotBytes,
         CatchUpEntries = Settings.CatchUpEntries,
         LogRetentionMs = Settings.LogRetentionMilliseconds,
         LeasesRevokedPerSecond = Settings.LeasesRevokedPerSecond,
         LeaseReconnectMs = 0, // The simulated leases are short, and would otherwise always get their full TTL.
         Watching = Settings.Watching,
+        StoreSizes = Settings.StoreSizes,
         VersionRules = member.Software,
         HoldsClusterVersion = member.Software.Holds,
         LearnersMax = 2,

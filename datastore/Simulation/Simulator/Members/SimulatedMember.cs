@@ -242,6 +242,8 @@ internal sealed class SimulatedMember : INetworkHost
         Node!.Tick();
         if (_cluster.Settings.SlackBytes is { } slack)
             Node.ReportSpace(_cluster.Components.Space(new(RoomBytes: long.MaxValue, SpareLogBytes: slack / 2, HeldLogBytes: slack)));
+        if (Node.Store.Summaries.NeedsRefinement)
+            Node.Store.Summaries.Refine(static () => { });
         Monitor.OnTick();
         PublishName();
         After(TickMilliseconds, Tick);

@@ -11,7 +11,7 @@ namespace Raft.KeyValue.Tests;
 /// <summary>Compares the store with <see cref="ModelStore"/> for random requests.</summary>
 public sealed class ModelTests
 {
-    private static readonly Gen<RelativeRequest[]> History = RandomRequests.Any.Array[1, 60];
+    private static readonly Gen<RelativeRequest[]> History = RandomRequests.History;
 
     /// <summary>The number of commands per transaction, and the number of changes that each subsequent compaction step deletes.</summary>
     private static readonly Gen<(int BatchSize, int StepSize)> Batching = Gen.Select(Gen.Int[1, 9], Gen.Int[0, 5]);
@@ -20,10 +20,10 @@ public sealed class ModelTests
         [("\0", "\0"), ("a", "b"), ("a\0", "\0"), ("a\0\0b", "c"), ("a", ""), ("a\0", ""), ("ÿÿ", "")];
 
     [Fact]
-    public void Responses_match_the_model_regardless_of_batching_and_compaction() =>
-        Gen.Select(History, Batching).Seeded().Sample((history, batching) =>
+    public void Responses_match_the_model_regardless_of_batching_compaction_and_sizes() =>
+        Gen.Select(History, Batching, RandomSizes.Any).Seeded().Sample((history, batching, sizes) =>
         {
-            var (store, model) = (new TestStore(), new ModelStore());
+            var (store, model) = (new TestStore(sizes: sizes), new ModelStore());
             Replay(store, model, history, batching);
             AssertSameAtEveryRevision(store, model);
             store.DeleteCompacted(3);
@@ -31,10 +31,10 @@ public sealed class ModelTests
         }, iter: RandomCases.Scale(1500));
 
     [Fact]
-    public void The_same_commands_produce_the_same_data_on_disk_regardless_of_batching() =>
-        Gen.Select(History, Batching, Batching).Seeded().Sample((history, one, other) =>
+    public void The_same_commands_produce_the_same_data_on_disk_regardless_of_batching_and_sizes() =>
+        Gen.Select(History, Batching, Batching, RandomSizes.Any).Seeded().Sample((history, one, other, sizes) =>
         {
-            var (left, right) = (new TestStore(), new TestStore());
+            var (left, right) = (new TestStore(), new TestStore(sizes: sizes));
             Replay(left, new ModelStore(), history, one);
             Replay(right, new ModelStore(), history, other);
             Assert.Equal(left.Hash().Hash, right.Hash().Hash);
@@ -65,9 +65,9 @@ public sealed class ModelTests
 
     [Fact]
     public void Events_contain_all_changes_of_a_revision() =>
-        History.Seeded().Sample(history =>
+        Gen.Select(History, RandomSizes.Any).Seeded().Sample((history, sizes) =>
         {
-            var store = new TestStore();
+            var store = new TestStore(sizes: sizes);
             foreach (var relative in history)
             {
                 if (relative.At(store.Revision) is RangeRequest)
@@ -135,8 +135,12 @@ public sealed class ModelTests
         }
     }
 
-    private static void AssertSame(IMessage request, CommandResult expected, CommandResult actual) =>
-        Assert.True(expected == actual, $"{request.Descriptor.Name} {request}\n model: {expected}\n store: {actual}");
+    private static void AssertSame(IMessage request, CommandResult expected, CommandResult actual)
+    {
+        // Formatting large values takes longer than the requests, so only a failure does it.
+        if (expected != actual)
+            Assert.Fail($"{request.Descriptor.Name} {request}\n model: {expected}\n store: {actual}");
+    }
 
     private static RepeatedField<Protocol.Etcd.KeyValue> ReadAll(TestStore store, long revision) =>
         store.TryRange(new RangeRequest { Key = Bytes("\0"), RangeEnd = Bytes("\0"), Revision = revision }).Response?.Kvs ?? [];

@@ -2,6 +2,7 @@
 
 using CsCheck;
 using Google.Protobuf;
+using Raft.KeyValue.Layout;
 using Raft.Protocol.Etcd;
 using static Raft.KeyValue.Tests.TestCommands;
 using static Raft.Protocol.Etcd.RangeRequest.Types;
@@ -26,7 +27,8 @@ internal sealed record RelativeRequest(Func<long, IMessage> At)
 internal static class RandomRequests
 {
     /// <summary>The test keys. The set is small enough that etcd sorts it with insertion sort, which is stable.</summary>
-    private static readonly string[] Keys = ["a", "a\0", "a\0\0b", "a\0ÿ", "ab", "b", "bÿ", "c", "\0", "ÿÿ"];
+    /// <remarks>The long one does not fit on the stack for a lookup.</remarks>
+    private static readonly string[] Keys = ["a", "a\0", "a\0\0b", "a\0ÿ", "ab", "b", "bÿ", "c", "\0", "ÿÿ", new('b', 300)];
 
     private static readonly Gen<ByteString> Key =
         Gen.Frequency((40, Gen.OneOf(Keys)), (1, Gen.Const(""))).Select(Bytes);
@@ -34,8 +36,10 @@ internal static class RandomRequests
     private static readonly Gen<ByteString> End = Gen.Frequency(
         (4, Gen.Const("")), (3, Gen.OneOf(Keys)), (2, Gen.Const("\0")), (1, Gen.OneOf("aa", "d", "b\0"))).Select(Bytes);
 
-    private static readonly Gen<ByteString> Value =
-        Gen.OneOf("", "x", "y", "zz", new string('x', 513), new string('y', 3_000)).Select(Bytes);
+    /// <summary>The size above which values are stored apart belongs to the format, so the values cross it.</summary>
+    private static readonly Gen<ByteString> Value = Gen.OneOf(
+        "", "x", "y", "zz", new string('z', StoredPair.InlineBytesMax), new string('x', StoredPair.InlineBytesMax + 1),
+        new string('y', 9_000)).Select(Bytes);
 
     /// <summary>An offset back from the current revision; -1 is a future revision, and null omits the revision.</summary>
     private static readonly Gen<int?> Ago =
@@ -52,6 +56,15 @@ internal static class RandomRequests
         (1, Ago.Select(ago => new RelativeRequest(now => new CompactionRequest { Revision = Revision(ago, now) }))));
 
     public static readonly Gen<RelativeRequest> Any = Gen.Frequency((1, Range), (1, Write));
+
+    /// <summary>Some histories begin with so many puts of one key that its versions are indexed. That interval is fixed too.</summary>
+    public static readonly Gen<RelativeRequest[]> History =
+        Gen.Select(Rarely, Gen.OneOf(Keys), Value.Array[StoredVersion.IndexInterval - 2, 3 * StoredVersion.IndexInterval], Any.Array[1, 60])
+            .Select((isIndexed, key, values, rest) => (RelativeRequest[])
+            [
+                .. (isIndexed ? values : []).Select(value => new RelativeRequest(_ => new PutRequest { Key = Bytes(key), Value = value })),
+                .. rest,
+            ]);
 
     private static Gen<RelativeRequest> Lift<TRequest>(Gen<TRequest> requests)
         where TRequest : IMessage =>

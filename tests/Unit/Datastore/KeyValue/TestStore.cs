@@ -2,6 +2,7 @@
 
 using Google.Protobuf;
 using Raft.InMemory;
+using Raft.KeyValue.Ports;
 using Raft.KeyValue.Sessions;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -12,9 +13,9 @@ namespace Raft.KeyValue.Tests;
 /// <summary>An in-memory store that commits each command separately.</summary>
 internal sealed class TestStore
 {
-    public TestStore(SessionLimits? limits = null, uint version = Protocol.ClusterVersion.Latest)
+    public TestStore(SessionLimits? limits = null, uint version = Protocol.ClusterVersion.Latest, StoreSizes? sizes = null)
     {
-        Store = new KeyValueStore(Disk, limits ?? SessionLimits.Default);
+        Store = new KeyValueStore(Disk, limits ?? SessionLimits.Default, sizes: sizes);
         Commit(transaction => transaction.UpgradeFormat(version));
     }
 

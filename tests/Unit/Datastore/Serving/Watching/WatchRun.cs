@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Raft.InMemory;
 using Raft.KeyValue;
+using Raft.KeyValue.Tests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Serving.Watching;
@@ -15,7 +16,7 @@ internal sealed class WatchRun : IDisposable
     private static readonly string[] Keys = ["a", "aa", "ab", "b", "c"];
 
     private readonly Random _random;
-    private readonly ConcurrentStore _store = new(new InMemoryOrderedStore());
+    private readonly ConcurrentStore _store;
     private readonly WatchHub _hub;
     private readonly List<StoreEvent> _history = [];
     private readonly List<WatchingClient> _clients = [];
@@ -23,6 +24,7 @@ internal sealed class WatchRun : IDisposable
     public WatchRun(int seed)
     {
         _random = new Random(seed);
+        _store = new ConcurrentStore(new InMemoryOrderedStore(), sizes: RandomSizes.Draw(_random));
         _hub = new WatchHub(_store, new WatchLimits
         {
             ChannelBytesMax = _random.Next(50, 400),
