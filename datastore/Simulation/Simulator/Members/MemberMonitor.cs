@@ -34,6 +34,9 @@ internal sealed class MemberMonitor(ClusterUnderTest cluster, SimulatedMember me
     private long _ticks;
     private long _quorumSince;
 
+    /// <summary>The configuration that the core uses. It is ahead of the stored one while a write of the store stalls.</summary>
+    private Configuration _coreConfiguration = Configuration.Empty;
+
     /// <summary>The log as written by the member, including entries that are not durable yet.</summary>
     public LogImage Memory => _memory;
 
@@ -135,7 +138,6 @@ internal sealed class MemberMonitor(ClusterUnderTest cluster, SimulatedMember me
             {
                 var change = ConfigurationChange.Decode(entry.Data);
                 _configuration = _configuration.Apply(change);
-                _quorumSince = _ticks;
                 cluster.Trace.Note(member.Id, $"member {member.Id} uses the configuration {_configuration}");
                 cluster.Membership.OnConfigurationApplied(index, _configuration);
             }
@@ -167,9 +169,9 @@ internal sealed class MemberMonitor(ClusterUnderTest cluster, SimulatedMember me
             SafetyChecker.CheckCommittedTerm(member.Id, committed.Id, consensus.Term);
         (_commit, _installing) = (commit, _memory.Base.Index < _installing ? _installing : null);
         var isLeader = consensus.Role == Role.Leader;
-        if (isLeader && _ledTerm != consensus.Term)
+        if (isLeader && (_ledTerm != consensus.Term || _coreConfiguration != consensus.Configuration))
             _quorumSince = _ticks;
-        _ledTerm = isLeader ? consensus.Term : default;
+        (_ledTerm, _coreConfiguration) = (isLeader ? consensus.Term : default, consensus.Configuration);
         if (isLeader)
         {
             SafetyChecker.Verify(
