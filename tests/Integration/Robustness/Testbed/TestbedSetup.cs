@@ -30,7 +30,7 @@ internal sealed record TestbedSetup(int Seed, DataFolders SkippedSyncs = DataFol
     /// <summary>Whether two of the first members run the previous release, until a fault replaces them.</summary>
     public bool HasPreviousRelease => Seed / 6 % 2 == 1;
 
-    public bool StartsWithPreviousRelease(int member) => HasPreviousRelease && member is (1 or 2);
+    public bool StartsWithPreviousRelease(int member) => HasPreviousRelease && member is 1 or 2;
 
     /// <summary>Returns a member's program, and the flags that depend on its release.</summary>
     public string[] FindServer(int member, bool isFounder) => isFounder && StartsWithPreviousRelease(member)

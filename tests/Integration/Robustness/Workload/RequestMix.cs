@@ -9,9 +9,7 @@ internal interface IRequestMix
     Request Next(string generation);
 
     /// <summary>Receives the response to a request, on which later requests may depend.</summary>
-    void Learn(Request request, Response response)
-    {
-    }
+    void Learn(Request request, Response response);
 }
 
 /// <summary>

@@ -31,10 +31,12 @@ internal sealed class ListedKeys(int round, Random random) : IRequestMix
         if (_filled == Keys)
             return random.Next(5) == 0 ? Request.Delete(Key(random.Next(Keys))) : Request.Put(Key(random.Next(Keys)), NextValue());
 
-        _filled += KeysPerFill;
-        var keys = Enumerable.Range(_filled - KeysPerFill, KeysPerFill).Select(Key);
+        var keys = Enumerable.Range(_filled, KeysPerFill).Select(Key);
         return new Request([], [.. keys.Select(key => new KeyStep.Put(key, NextValue()))], []);
     }
+
+    /// <summary>The fill advances only after a response, so that a fault cannot leave the list short.</summary>
+    public void Learn(Request request, Response response) => _filled = Math.Min(Keys, _filled + KeysPerFill);
 
     private string Key(int number) => $"list/{round}/{number}";
 
