@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue.Ports;
+using Raft.KeyValue.Reading;
 using Raft.Serving.Watching;
 using Raft.World;
 
@@ -140,6 +141,8 @@ internal sealed record RunSettings
 
     public StoreSizes StoreSizes { get; init; } = StoreSizes.Default;
 
+    public int ListPartBytes { get; init; } = ListPart.BytesMax;
+
     /// <summary>The size of the applied entries after which the state is flushed, even if they are few.</summary>
     public long SnapshotBytes { get; init; } = 16L * 1024 * 1024;
 
@@ -168,6 +171,7 @@ internal sealed record RunSettings
             Watching = Watching with { MatchesMax = Shrink(Watching.MatchesMax, 1, 4) },
             SnapshotBytes = random.Pick([5_000, SnapshotBytes, SnapshotBytes]),
             RevocationKeys = (uint)random.Below(3),
+            ListPartBytes = random.Pick([1, 60, 600, ListPartBytes]),
         };
     }
 

@@ -31,6 +31,8 @@ internal sealed record RunSummary
     /// <summary>The number of events that watchers have received.</summary>
     public long Events { get; init; }
 
+    public int Lists { get; init; }
+
     /// <summary>The number of leases that have expired or have been revoked.</summary>
     public int Leases { get; init; }
 
@@ -47,11 +49,12 @@ internal sealed record RunSummary
         Changes = left.Changes + right.Changes,
         Requests = left.Requests + right.Requests,
         Events = left.Events + right.Events,
+        Lists = left.Lists + right.Lists,
         Leases = left.Leases + right.Leases,
     };
 
     public override string ToString() =>
         $"{SimulatedMilliseconds / 3_600_000.0:F2} simulated hours: {Elections} elections, {Crashes} crashes, {Pauses} pauses, "
         + $"{DiskFaults} disk faults, {Lost} messages lost, {Reordered} reordered, {Repeated} duplicated, {Changes} configuration changes, "
-        + $"{Requests} responses, {Events} watch events, {Leases} ended leases";
+        + $"{Requests} responses, {Events} watch events, {Lists} lists, {Leases} ended leases";
 }

@@ -29,6 +29,7 @@ internal sealed class Simulator : ISimulator
     private readonly BatchWriter? _batches;
     private readonly UpgradeClient _upgrade;
     private readonly QuotaClient? _quotas;
+    private readonly SimulatedLister? _lister;
     private readonly SeededRandom _random;
     private readonly Nemesis _nemesis;
     private readonly MembershipNemesis _membershipNemesis;
@@ -56,6 +57,8 @@ internal sealed class Simulator : ISimulator
         _upgrade = new UpgradeClient(_cluster, _random.Fork());
         if (_batches is not null && seed % 2 == 0)
             _quotas = new QuotaClient(_cluster, _random.Fork());
+        if (_batches is not null)
+            _lister = new SimulatedLister(_cluster, _random.Fork());
     }
 
     /// <summary>Returns the settings derived from a seed.</summary>
@@ -78,6 +81,7 @@ internal sealed class Simulator : ISimulator
         Changes = _cluster.Membership.Changes,
         Requests = _cluster.Checker.Responses,
         Events = _watchers.Sum(static watcher => watcher.DeliveredEvents),
+        Lists = _lister?.Lists ?? 0,
         Leases = _cluster.Leases.EndedCount,
     };
 
@@ -102,6 +106,7 @@ internal sealed class Simulator : ISimulator
         _batches?.Begin();
         _upgrade.Begin();
         _quotas?.Begin();
+        _lister?.Begin();
         _scheduler.RunUntil(() => Now >= _cluster.Settings.DurationMilliseconds);
         Heal();
         _history.Check();
@@ -137,10 +142,12 @@ internal sealed class Simulator : ISimulator
                 + $"of {_cluster.Checker.LastApplied}; "
                 + $"served: {_clients.Count(client => client.IsDone)} of {_clients.Count} clients, "
                 + $"{_watchers.Count(static watcher => watcher.IsDone)} of {_watchers.Count} watchers, "
-                + $"{_holders.Count(static holder => holder.IsDone)} of {_holders.Count} lease holders; "
+                + $"{_holders.Count(static holder => holder.IsDone)} of {_holders.Count} lease holders"
+                + $"{(_lister?.IsDone == false ? ", not the lister" : "")}; "
                 + $"{_cluster.Reference.Leases.Count(IsAbandoned)} abandoned leases have not expired");
             return _clients.TrueForAll(static client => client.IsDone)
                 && _batches?.IsDone != false
+                && _lister?.IsDone != false
                 && _upgrade.IsDone
                 && _watchers.TrueForAll(static watcher => watcher.IsDone)
                 && _holders.TrueForAll(static holder => holder.IsDone)

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Google.Protobuf;
 using Raft.Consensus;
 using Raft.InMemory;
 using Raft.KeyValue;
 using Raft.KeyValue.Leases;
+using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
 namespace Raft.Simulation.Checks;
 
 /// <summary>
 /// A state machine that never crashes. It applies each entry as soon as any member has applied it, and provides the complete history of
-/// keys and leases against which watch events are checked.
+/// keys and leases against which lists and watch events are checked.
 /// </summary>
 /// <param name="leaseEnded">Called with the ID of each lease that expires or is revoked.</param>
 internal sealed class ReferenceStore(Action<long> leaseEnded)
@@ -75,6 +77,20 @@ internal sealed class ReferenceStore(Action<long> leaseEnded)
         }
 
         return from;
+    }
+
+    /// <summary>Returns the pairs of a range at a revision, in key order. Replays the events, so it shares no code with reads.</summary>
+    public List<Protocol.Etcd.KeyValue> ReadAt(long revision, ByteString first, ByteString end)
+    {
+        var latest = new SortedDictionary<string, StoreEvent>(StringComparer.Ordinal);
+        foreach (var change in _events.Take(FindRevision(revision + 1)))
+        {
+            if (change.Key.SequenceCompareTo(first.Span) >= 0 && (end is [0] || change.Key.SequenceCompareTo(end.Span) < 0))
+                latest[Convert.ToHexString(change.Key)] = change;
+        }
+
+        var puts = latest.Values.Where(static change => change.Type == Event.Types.EventType.Put);
+        return [.. puts.Select(static change => change.ToMessage(withPrevious: false).Kv)];
     }
 
     private void Apply(LeaseChange change)

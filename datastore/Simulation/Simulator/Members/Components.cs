@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.KeyValue;
 using Raft.Node;
 using Raft.Node.Ports;
 using Raft.Simulation.Disks;
@@ -35,4 +36,7 @@ internal class Components
     public virtual SpaceReport Space(SpaceReport report) => report;
 
     public virtual IForwarder Forwarder(SimulatedMember member) => member.Ports;
+
+    /// <summary>Returns the revision for the header of a complete list.</summary>
+    public virtual long ListRevision(RangeList list, long lastViewRevision) => list.HeaderRevision;
 }

@@ -11,7 +11,7 @@ internal sealed record Mutation(string Name, Components Components, bool NeedsSi
     public static IReadOnlyList<Mutation> All { get; } =
     [
         .. CoreMutations.All, .. LogMutations.All, .. StateMutations.All, .. ForwardingMutations.All, .. LeaseMutations.All,
-        .. VersionMutations.All, .. SicknessMutations.All,
+        .. VersionMutations.All, .. ListMutations.All, .. SicknessMutations.All,
     ];
 
     /// <summary>Runs seeds until one detects the mutation.</summary>

@@ -89,6 +89,9 @@ internal sealed record SafetyRule(string Name, string Explanation)
     public static readonly SafetyRule Watch = new(
         "Watch", "A watcher receives every change of its keys once and in order, and all changes of a revision together.");
 
+    public static readonly SafetyRule List = new(
+        "List", "A list has the keys of the revision in its header, so a cache that watches from there equals the store.");
+
     public static readonly SafetyRule Progress = new(
         "Progress", "After the last fault, the cluster serves all clients again within a limited time.");
 
