@@ -117,7 +117,7 @@ public sealed class ConcurrentHeaderTests(FilledServer server) : IClassFixture<F
         Assert.NotEmpty(await ReadAsync(compacted.Header.Revision, keysOnly: true));
     });
 
-    /// <summary>Each stream asks for progress at once. Every other one starts in the past, so that it gets fragments.</summary>
+    /// <summary>Each stream asks for progress at once. Every other one starts in the history, so that it gets fragments.</summary>
     [Theory]
     [MemberData(nameof(UsesJson))]
     public Task A_watcher_has_all_changes_up_to_the_revision_of_each_response_and_none_beyond(bool usesJson) => RepeatAsync(async round =>

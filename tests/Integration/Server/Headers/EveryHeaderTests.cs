@@ -20,7 +20,7 @@ public sealed class EveryHeaderTests
             .SelectMany(property => ((ServiceDescriptor)property.GetValue(null)!).Methods),
     ];
 
-    /// <summary>Requests in JSON, in an order in which they succeed. The capitalized words stand for values of earlier responses.</summary>
+    /// <summary>Requests in JSON, in an order in which they succeed. Values of earlier responses replace the capitalized words.</summary>
     private static readonly (string Method, string Request)[] Calls =
     [
         ("KV.Put", "{'key':'YQ=='}"), ("KV.Range", "{'key':'YQ==','revision':2}"), ("KV.RangeStream", "{'key':'YQ==','revision':2}"),

@@ -57,7 +57,7 @@ internal static class RandomRequests
 
     public static readonly Gen<RelativeRequest> Any = Gen.Frequency((1, Range), (1, Write));
 
-    /// <summary>Some histories begin with so many puts of one key that its versions are indexed. That interval is fixed too.</summary>
+    /// <summary>Some histories begin with enough puts of one key to index its versions. That interval is fixed too.</summary>
     public static readonly Gen<RelativeRequest[]> History =
         Gen.Select(Rarely, Gen.OneOf(Keys), Value.Array[StoredVersion.IndexInterval - 2, 3 * StoredVersion.IndexInterval], Any.Array[1, 60])
             .Select((isIndexed, key, values, rest) => (RelativeRequest[])

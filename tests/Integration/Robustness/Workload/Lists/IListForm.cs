@@ -10,7 +10,7 @@ internal interface IListForm : IDisposable
     string Name { get; }
 
     /// <summary>Returns the whole list as one response, or throws.</summary>
-    /// <param name="pause">How long to wait while the list is under way, so that writes and faults happen between its parts.</param>
+    /// <param name="pause">How long to wait while the list is in flight, so that writes and faults happen between its parts.</param>
     Task<RangeResponse> ListAsync(RangeRequest request, TimeSpan pause, CancellationToken stop);
 
     /// <summary>Opens a watch stream, and sends the requests.</summary>
