@@ -18,7 +18,7 @@ internal sealed class MemoryBudget(long bytesMax)
     /// <summary>The queues in the order of their turns. None is empty.</summary>
     private readonly LinkedList<LinkedList<Waiter>> _turns = [];
 
-    /// <summary>Whether the call whose turn it is waits for the budget, rather than for its client's share. No new call may pass it.</summary>
+    /// <summary>Whether the next call waits for the budget, and not only for its client's share. No new call may pass it.</summary>
     private bool _isFull;
 
     private long _reservedBytes;

@@ -42,7 +42,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     /// <summary>A response that is sent as a whole shows no progress, so its client gets a further second for each of these.</summary>
     private const int SlowBytesPerSecond = 128 * 1024;
 
-    /// <summary>Holds the largest responses, large events, the indexes of sorted lists, and what lists read ahead.</summary>
+    /// <summary>Holds the largest responses, large events, the indexes of sorted lists, and the parts that lists read ahead.</summary>
     private readonly MemoryBudget _mainBudget = new(bytesMax / 2);
 
     /// <summary>Holds responses of up to <see cref="ShortBytesMax"/>, such as a single value.</summary>

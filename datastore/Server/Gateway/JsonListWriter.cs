@@ -44,7 +44,7 @@ internal sealed class JsonListWriter(HttpContext outer) : ListWriter
             : outer.Response.Body.WriteAsync(bytes, aborted));
     }
 
-    /// <summary>The status 200 has been sent, so only a broken response can tell the client of the failure.</summary>
+    /// <summary>The status 200 has been sent, so only a broken response can report the failure.</summary>
     public override Task FailAsync()
     {
         if (_isStarted)

@@ -60,7 +60,7 @@ internal sealed class ListMemory(ResponseBudget budget, HttpContext context, Tim
         return TryUse(0);
     }
 
-    /// <summary>Waits for a slow client. The call ends if it stalls while other calls wait for its memory, or for that of its index.</summary>
+    /// <summary>Waits for a slow client. The call ends if it stalls while other calls wait for any of its memory.</summary>
     public Task AwaitSendAsync(Task sending)
     {
         sending = Turn.AwaitSendAsync(sending, context, ResponseBudget.Patience, time);

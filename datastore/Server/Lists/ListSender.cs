@@ -10,8 +10,8 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Lists;
 
 /// <summary>
-/// Sends one list at the pace of its client, in rounds. A round takes a turn, scans, and sends its parts while it loads their values. It is
-/// about as long as what the client takes in <see cref="RoundTime"/>. A list that waits for its client holds no thread.
+/// Sends one list at the pace of its client, in rounds. A round takes a turn, scans, and sends its parts while it loads their values. The
+/// client takes about <see cref="RoundTime"/> for a round. A list that waits for its client holds no thread.
 /// </summary>
 internal sealed class ListSender(
     ListSource source, ListWriter writer, HttpContext context, ResponseBudget budget, ReadScheduler reads, TimeProvider time)
@@ -113,14 +113,15 @@ internal sealed class ListSender(
         var (measures, isSlow) = (isFirst && writer.NeedsLength, _roundBytes <= ListPart.BytesMax);
         try
         {
-            return _list.Scan(
-                _written?.Next ?? default, part => Ahead.TryAdd(part, isSlow) && (measures || Ahead.Length < _roundBytes), measures, progress);
+            return _list.Scan(_written?.Next ?? default, Take, measures, progress);
         }
         catch
         {
             Ahead.Discard();
             throw;
         }
+
+        bool Take(ListPart part) => Ahead.TryAdd(part, isSlow) && (measures || Ahead.Length < _roundBytes);
     }
 
     private async Task AwaitTurnAsync()
@@ -145,7 +146,7 @@ internal sealed class ListSender(
             _memory.Free(await round.EndAsync());
         }
 
-        // A round at most doubles, because even a slow client seems fast while its socket has room. A stopping member reads nothing ahead.
+        // A round at most doubles, because a slow client seems fast until its socket is full. A stopping member reads nothing ahead.
         var isStopping = source.Stopping.IsCancellationRequested;
         var growth = isStopping ? 0 : Math.Min(2, RoundTime / (ClientTime - waitedBefore));
         _roundBytes = (long)Math.Min((SentBytes - sentBefore) * growth, RoundBytesMax);

@@ -5,7 +5,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Lists;
 
-/// <summary>A list, and what sending it needs from the member.</summary>
+/// <summary>A list, and the functions of the member that its sender needs.</summary>
 /// <param name="CompleteHeader">Adds the member's fields to a header with the revision.</param>
 /// <param name="GetRequests">Returns the number of the member's writes and reads so far.</param>
 /// <param name="Stopping">Is canceled when the member wants to close its store.</param>

@@ -3,7 +3,7 @@
 using System.Net.Http.Json;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
-using Raft.Server.Tests.Services;
+using Raft.Server.Tests.Gateway;
 using static Raft.Server.Tests.Admission.BulkClient;
 
 namespace Raft.Server.Tests.Admission;

@@ -3,6 +3,7 @@
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
 using Raft.Server.Tests.Admission;
+using Raft.Server.Tests.Gateway;
 using static Raft.Server.Tests.Admission.BulkClient;
 
 namespace Raft.Server.Tests.Services;

@@ -6,9 +6,8 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
-using Raft.Server.Tests.Gateway;
 
-namespace Raft.Server.Tests.Services;
+namespace Raft.Server.Tests.Gateway;
 
 public enum ListForm
 {
