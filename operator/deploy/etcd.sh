@@ -2,8 +2,16 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Unpacks etcd, etcdutl and etcdctl of Debian's newest etcd 3.5 into the cache and prints the path of etcd. Does not need root, and works
-# offline after the first run.
+# offline after the first run. If RAFT_ETCD names an etcd binary with etcdutl and etcdctl beside it, prints that path instead.
 set -euo pipefail
+
+if [ -n "${RAFT_ETCD-}" ]; then
+  for program in "$RAFT_ETCD" "$(dirname "$RAFT_ETCD")"/etcd{ctl,utl}; do
+    [ -x "$program" ] || { echo "RAFT_ETCD: $program is not an executable file" >&2; exit 1; }
+  done
+  echo "$RAFT_ETCD"
+  exit 0
+fi
 
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 # shellcheck source=operator/deploy/prerequisites.sh

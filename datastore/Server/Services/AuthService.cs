@@ -44,10 +44,17 @@ internal sealed class AuthService(
         ChangeAsync<AuthDisableResponse>(
             new Command { AuthDisable = request }, context, static (response, header) => response.Header = header);
 
+    /// <summary>As in etcd 3.7, a client can ask whether it has to log in. A token that it sends must be valid.</summary>
     public override async Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context)
     {
-        var (member, auth, identity) = await ReadAsync(context);
-        RpcErrors.ThrowIfError(auth.CheckRoot(identity));
+        var member = host.Require();
+        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+        if (CallerAuthenticator.FindCredentials(context.GetHttpContext()) is not null)
+        {
+            await callers.AuthenticateAsync(member, context);
+        }
+
+        var auth = GetAuth(member);
         return new AuthStatusResponse { Header = member.CompleteHeader(null), Enabled = auth.IsEnabled, AuthRevision = auth.Revision };
     }
 

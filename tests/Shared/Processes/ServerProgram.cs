@@ -16,9 +16,8 @@ public sealed record ServerProgram(string Name, string Path, string ReadyPath)
         "raft", Environment.GetEnvironmentVariable("RAFT_SERVER") ?? System.IO.Path.Combine(AppContext.BaseDirectory, "Raft.Server"),
         "/readyz");
 
-    /// <summary>The etcd 3.5 binary that <c>operator/deploy/etcd.sh</c> installs.</summary>
-    /// <exception cref="InvalidOperationException">etcd is not installed.</exception>
-    public static ServerProgram Etcd => new("etcd", ToolCache.GetPath("etcd-3.5/etcd", "operator/deploy/etcd.sh"), "/health?serializable=true");
+    /// <inheritdoc cref="EtcdRelease"/>
+    public static ServerProgram Etcd => new("etcd", EtcdRelease.Server, "/health?serializable=true");
 
     /// <summary>Flags to pass in addition to the cluster flags.</summary>
     public IReadOnlyList<string> Options { get; init; } = [];

@@ -42,7 +42,7 @@ public sealed class PythonClientTests : IDisposable
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         await Etcdctl.RunAsync(cluster.Endpoints, "put", "key", "value");
-        var home = Path.GetFullPath("../../python-etcd3", ServerProgram.Etcd.Path);
+        var home = ToolCache.GetPath("python-etcd3", "tests/Integration/Server/Clients/python-etcd3.sh");
         await using var pytest = ChildProcess.Start(
             "env",
             [

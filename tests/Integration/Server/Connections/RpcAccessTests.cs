@@ -87,7 +87,7 @@ public sealed class RpcAccessTests : IAsyncLifetime
         ("etcdserverpb.Maintenance/Snapshot", Callers.Root, new SnapshotRequest()),
         ("etcdserverpb.Maintenance/MoveLeader", Callers.Root, new MoveLeaderRequest { TargetID = 5 }),
         ("etcdserverpb.Maintenance/Downgrade", Callers.Root, new DowngradeRequest { Version = "3.4" }),
-        ("etcdserverpb.Auth/AuthStatus", Callers.Root, new AuthStatusRequest()),
+        ("etcdserverpb.Auth/AuthStatus", Callers.Clients, new AuthStatusRequest()),
         ("etcdserverpb.Auth/Authenticate", Callers.Clients, new AuthenticateRequest { Name = User, Password = User }),
         ("etcdserverpb.Auth/UserAdd", Callers.Root, new AuthUserAddRequest { Name = "new", Password = "new" }),
         ("etcdserverpb.Auth/UserGet", Callers.Users, new AuthUserGetRequest { Name = User }),

@@ -12,9 +12,9 @@ internal static class Etcdctl
     /// </summary>
     public static Task<string> RunAsync(string endpoints, params string[] arguments) => RunProgramAsync("etcdctl", endpoints, arguments);
 
-    /// <summary>Like <see cref="RunAsync"/>, but with etcdctl 3.5 instead of the system's version.</summary>
-    public static Task<string> RunVersion35Async(string endpoints, params string[] arguments) =>
-        RunProgramAsync(ToolCache.GetPath("etcd-3.5/etcdctl", "operator/deploy/etcd.sh"), endpoints, arguments);
+    /// <summary>Like <see cref="RunAsync"/>, but with the etcdctl of <see cref="EtcdRelease"/> instead of the system's version.</summary>
+    public static Task<string> RunRecentAsync(string endpoints, params string[] arguments) =>
+        RunProgramAsync(Path.Combine(EtcdRelease.Folder, "etcdctl"), endpoints, arguments);
 
     /// <summary>Runs etcdctl and returns its exit code and output.</summary>
     public static Task<(int ExitCode, string Output)> TryAsync(string endpoints, params string[] arguments) =>

@@ -26,8 +26,18 @@ public sealed class WebSocketTests
         Assert.True((bool)(await watch.ExchangeAsync(WatchA))["result"]!["created"]!);
 
         var value = ByteString.CopyFrom(new byte[500_000]).ToBase64();
-        await put.OpenAsync(cluster.Endpoints, "kv/put");
-        Assert.Equal("2", (string?)(await put.ExchangeAsync($$"""{"key":"YQ==","value":"{{value}}"}"""))["header"]!["revision"]);
+        if (isEtcd && EtcdRelease.IsAtLeast(3, 7))
+        {
+            // This gateway waits for the end of a unary request's body, which a WebSocket does not have.
+            await new KV.KVClient(cluster.GetChannel(cluster.Members[0])).PutAsync(
+                new() { Key = ByteString.CopyFromUtf8("a"), Value = ByteString.FromBase64(value) });
+        }
+        else
+        {
+            await put.OpenAsync(cluster.Endpoints, "kv/put");
+            Assert.Equal("2", (string?)(await put.ExchangeAsync($$"""{"key":"YQ==","value":"{{value}}"}"""))["header"]!["revision"]);
+        }
+
         Assert.Equal(value, (string?)(await watch.NextAsync())!["result"]!["events"]![0]!["kv"]!["value"]);
         Assert.True((bool)(await watch.ExchangeAsync("""{"cancel_request":{}}"""))["result"]!["canceled"]!);
 

@@ -66,7 +66,7 @@ public sealed class AuthTests
         await GetAuth(cluster, member).UserAddAsync(new() { Name = "alice", Password = "pw" });
         await EnableAsync(cluster, member);
 
-        var output = await Etcdctl.RunVersion35Async(cluster.Endpoints, "--user=alice:pw", "endpoint", "health");
+        var output = await Etcdctl.RunRecentAsync(cluster.Endpoints, "--user=alice:pw", "endpoint", "health");
 
         Assert.Contains("is healthy", output, StringComparison.Ordinal);
         await AssertRejectedAsync(
@@ -198,7 +198,6 @@ public sealed class AuthTests
 
         Func<Metadata?, Task>[] forRoot =
         [
-            caller => auth.AuthStatusAsync(new(), caller).ResponseAsync,
             caller => auth.UserListAsync(new(), caller).ResponseAsync,
             caller => auth.UserGetAsync(new() { Name = "root" }, caller).ResponseAsync,
             caller => auth.RoleListAsync(new(), caller).ResponseAsync,
@@ -219,6 +218,11 @@ public sealed class AuthTests
 
         Assert.Equal(["app"], (await auth.UserGetAsync(new() { Name = "alice" }, alice)).Roles);
         Assert.Empty((await auth.RoleGetAsync(new() { Role = "app" }, alice)).Perm);
+        Assert.True((await auth.AuthStatusAsync(new())).Enabled);
+        Assert.True((await auth.AuthStatusAsync(new(), alice)).Enabled);
+        await AssertRejectedAsync(
+            StatusCode.Unauthenticated, "etcdserver: invalid auth token",
+            auth.AuthStatusAsync(new(), new Metadata { { "token", "unknown.7" } }).ResponseAsync);
         // Clients read the version before they log in.
         Assert.NotEmpty((await maintenance.StatusAsync(new())).Version);
         Assert.Single((await clusterClient.MemberListAsync(new(), alice)).Members);

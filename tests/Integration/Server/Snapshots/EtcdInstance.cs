@@ -16,8 +16,6 @@ internal sealed class EtcdInstance : IAsyncDisposable
     private readonly LocalCluster _cluster =
         new(ServerProgram.Etcd.With("--unsafe-no-fsync", "--log-level=warn", "--heartbeat-interval=10", "--election-timeout=50"), 1);
 
-    public static string Folder => Path.GetDirectoryName(ServerProgram.Etcd.Path)!;
-
     private LocalMember Member => _cluster.Members[0];
 
     private KV.KVClient Keys => new(_cluster.GetChannel(Member));
@@ -79,7 +77,7 @@ internal sealed class EtcdInstance : IAsyncDisposable
 
     private static async Task RunUtilityAsync(params string[] arguments)
     {
-        await using var process = ChildProcess.Start(Path.Combine(Folder, "etcdutl"), arguments);
+        await using var process = ChildProcess.Start(Path.Combine(EtcdRelease.Folder, "etcdutl"), arguments);
         Assert.True(await process.WaitForExitAsync() == 0, process.RecentOutput);
     }
 }

@@ -36,7 +36,7 @@ public sealed partial class MigrationGuideTests
             "timeout", ["300", "bash", "-ec", $"trap 'kill $(jobs -p); wait' EXIT; cd '{source.Folder}'\n{commands}echo GUIDE-END; wait"],
             new Dictionary<string, string>
             {
-                ["PATH"] = $"{EtcdInstance.Folder}:{source.Folder}:{Environment.GetEnvironmentVariable("PATH")}",
+                ["PATH"] = $"{EtcdRelease.Folder}:{source.Folder}:{Environment.GetEnvironmentVariable("PATH")}",
                 ["ETCDCTL_USER"] = "root:root",
                 ["ETCDCTL_DIAL_TIMEOUT"] = "60s",
                 ["ETCDCTL_COMMAND_TIMEOUT"] = "60s",

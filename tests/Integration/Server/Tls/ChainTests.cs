@@ -45,8 +45,9 @@ public sealed class ChainTests : IDisposable
             $"--peer-cert-allowed-cn={GeneratedChain.Name}",
         ];
         await using var ours = await LocalCluster.StartAsync(ServerProgram.Raft.With(flags));
+        var prefix = EtcdRelease.IsAtLeast(3, 6) ? "" : "experimental-";
         await using var etcd = await LocalCluster.StartAsync(
-            ServerProgram.Etcd.With([.. flags, "--experimental-peer-skip-client-san-verification"]));
+            ServerProgram.Etcd.With([.. flags, $"--{prefix}peer-skip-client-san-verification"]));
 
         await Assert.AllAsync(chains, async chain =>
         {

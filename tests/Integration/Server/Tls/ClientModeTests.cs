@@ -88,6 +88,7 @@ public sealed class ClientModeTests : IAsyncLifetime
         await keys.PutAsync(new() { Key = Key }, login);
         Assert.Equal(StatusCode.InvalidArgument, await CodeOfAsync(keys.PutAsync(new() { Key = Key }).ResponseAsync));
         Assert.Contains("user name is empty", await WatchAsync(), StringComparison.Ordinal);
+        Assert.True((await auth.AuthStatusAsync(new())).Enabled);
 
         await admin.AuthDisableAsync(new());
         Assert.Equal(StatusCode.Unavailable, await CodeOfAsync(keys.PutAsync(new() { Key = Key }, login).ResponseAsync));
