@@ -13,7 +13,8 @@ public static class CallErrors
 
     /// <summary>Whether another member may serve the request.</summary>
     public static bool IsMemberDown(this RpcException error) =>
-        error.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal or StatusCode.DataLoss;
+        error.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal or StatusCode.DataLoss
+        || error.Says("rpc not supported for learner"); // FailedPrecondition since etcd 3.6
 
     /// <summary>Whether the member has refused the request because of other requests.</summary>
     public static bool IsBusy(this RpcException error) =>

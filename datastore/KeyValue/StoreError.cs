@@ -102,7 +102,7 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
 
     public static readonly StoreError WrongDowngradeVersion = Invalid("wrong downgrade target version format");
 
-    /// <summary>The downgrade target is not the previous minor version.</summary>
+    /// <summary>The downgrade target is not a supported earlier version.</summary>
     public static readonly StoreError InvalidDowngradeTarget = Invalid("invalid downgrade target version");
 
     /// <summary>A downgrade is already enabled.</summary>

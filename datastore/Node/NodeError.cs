@@ -94,7 +94,7 @@ public sealed record NodeError(NodeErrorKind Kind, string Message)
 
     public static readonly NodeError TooManyLearners = Precondition("too many learner members in cluster");
 
-    /// <summary>Learners do not serve clients. The status code makes clients try another member, as in etcd 3.5.</summary>
+    /// <summary>Learners do not serve clients. The server chooses the status code by the client's version.</summary>
     public static readonly NodeError NotForLearner = Unavailable("rpc not supported for learner");
 
     /// <summary>A member running a newer version has forwarded a request that the leader does not support.</summary>

@@ -64,7 +64,7 @@ internal sealed class CoordinationCall(
     {
         // A read barrier releases all waiting reads at once, so await it before entering the scheduler. The read itself needs no further
         // barrier.
-        await RpcErrors.RunAsync(member.Node.ReadBarrierAsync);
+        await RpcErrors.RunAsync(context, member.Node.ReadBarrierAsync);
         range.Serializable = true;
         var request = new TxnRequest { Compare = { conditions }, Success = { new RequestOp { RequestRange = range } } };
         return await watches.ReadAsync(() => kv.Txn(request, context), ended);

@@ -19,7 +19,7 @@ internal sealed class CoordinationCalls(
     /// <summary>Runs a call until it completes or this member stops.</summary>
     /// <exception cref="RpcException">The request was rejected, or this member is shutting down.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
-    public Task<T> RunAsync<T>(ServerCallContext context, Func<CoordinationCall, Task<T>> body) => RpcErrors.RunAsync(async () =>
+    public Task<T> RunAsync<T>(ServerCallContext context, Func<CoordinationCall, Task<T>> body) => RpcErrors.RunAsync(context, async () =>
     {
         var member = host.Require();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopping);

@@ -5,6 +5,7 @@ using Grpc.Core;
 using Grpc.Health.V1;
 using Raft.Node;
 using Raft.Server.Lifecycle;
+using Raft.Server.Options;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Health;
@@ -40,8 +41,10 @@ internal static class HealthEndpoints
     }
 
     public static IEndpointConventionBuilder MapVersion(this IEndpointRouteBuilder endpoints) =>
-        endpoints.MapGet("/version", (MemberHost host) => Results.Json(
-            new VersionResponse(ProductVersion.EtcdApi, ProductVersion.EtcdCluster, ProductVersion.Own, GetDowngrade(host.Running)),
+        endpoints.MapGet("/version", (MemberHost host, ServerOptions options) => Results.Json(
+            new VersionResponse(
+                options.EtcdVersion.Server, options.EtcdVersion.Cluster, Storage: options.EtcdVersion.Cluster, ProductVersion.Own,
+                GetDowngrade(host.Running)),
             HealthJson.Default.VersionResponse));
 
     /// <summary>Maps one endpoint that runs all checks, plus one endpoint per check.</summary>
@@ -125,7 +128,7 @@ internal sealed class GrpcHealthService(Readiness readiness, IHostApplicationLif
 internal sealed record HealthResponse(string Health, string Reason);
 
 /// <summary>The <c>/version</c> response. If a downgrade is enabled, the Downgrade field contains its target version.</summary>
-internal sealed record VersionResponse(string Etcdserver, string Etcdcluster, string Raft, string? Downgrade);
+internal sealed record VersionResponse(string Etcdserver, string Etcdcluster, string Storage, string Raft, string? Downgrade);
 
 /// <summary>Source-generated JSON serializers for the responses.</summary>
 [JsonSourceGenerationOptions(

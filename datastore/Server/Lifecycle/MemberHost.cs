@@ -89,7 +89,7 @@ internal sealed class MemberHost(
     /// <exception cref="DataDirectoryException">The data directory cannot be used.</exception>
     public async Task StartAsync(CancellationToken cancellation)
     {
-        _logger.Starting(options.Name, ProductVersion.Own, ProductVersion.EtcdApi, options.DataDirectory);
+        _logger.Starting(options.Name, ProductVersion.Own, options.EtcdVersion.Server, options.DataDirectory);
         _directory = DataDirectory.Open(options.DataDirectory);
         if (_directory.ExposedMode is { } mode)
         {

@@ -24,7 +24,7 @@ internal sealed class ClientVersions(MetricFamily<Counter> requests, string type
     private readonly Lock _adding = new();
     private int _count;
 
-    public void Count(HttpContext context) => Find(context.FindMetadata("client-api-version")).Add(1);
+    public void Count(HttpContext context) => Find(context.FindClientVersion()).Add(1);
 
     private Counter Find(string? version) =>
         version is not { Length: > 0 and <= LengthMax } || version.AsSpan().ContainsAnyExcept(Characters) ? _unknown

@@ -39,6 +39,9 @@ internal sealed class GrpcMetrics
         RequestSeconds = _all.Histograms(
             "etcd_server_request_duration_seconds", "Duration of reads and writes, by type and success.", Histogram.Doubling(0.001, 14),
             "success", "type");
+        RangeSeconds = _all.Histograms(
+            "etcd_server_range_duration_seconds", "Time that range requests spend reading the store, by success.",
+            Histogram.Doubling(0.0001, 20), "success");
         var requests = _all.Counters(
             "etcd_server_client_requests_total", "Calls by type and by the client's API version.", "client_api_version", "type");
         (UnaryClients, StreamClients) = (new(requests, "unary"), new(requests, "stream"));
@@ -66,6 +69,8 @@ internal sealed class GrpcMetrics
     public Counter SentBytes { get; }
 
     public MetricFamily<Histogram> RequestSeconds { get; }
+
+    public MetricFamily<Histogram> RangeSeconds { get; }
 
     public ClientVersions UnaryClients { get; }
 

@@ -3,6 +3,7 @@
 using System.Diagnostics;
 using Grpc.Core;
 using Raft.Metrics;
+using Raft.Server.Accounting;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Metrics;
@@ -22,6 +23,7 @@ internal sealed class MethodMetrics
     private readonly Histogram _seconds;
     private readonly Histogram? _successSeconds;
     private readonly Histogram? _failureSeconds;
+    private readonly (Histogram Success, Histogram Failure)? _rangeSeconds;
 
     public MethodMetrics(GrpcMetrics all, IMethod method)
     {
@@ -38,6 +40,11 @@ internal sealed class MethodMetrics
         if (RequestTypeOf(method) is { } type)
         {
             (_successSeconds, _failureSeconds) = (all.RequestSeconds.With("true", type), all.RequestSeconds.With("false", type));
+        }
+
+        if (method is { ServiceName: "etcdserverpb.KV", Name: "Range" or "RangeStream" })
+        {
+            _rangeSeconds = (all.RangeSeconds.With("true"), all.RangeSeconds.With("false"));
         }
     }
 
@@ -75,6 +82,12 @@ internal sealed class MethodMetrics
 
         Handled(code, duration);
         _all.Accounting?.Complete(context, _method, duration, responseBytes);
+
+        // The accounting has ended the call's last phase. As in etcd, a range that was rejected before its read does not count.
+        if (_rangeSeconds is var (success, failure) && context.Features.Get<CallRecord>() is { Reading.Ticks: > 0 } record)
+        {
+            (code == StatusCode.OK ? success : failure).Record(record.Reading.TotalSeconds);
+        }
     }
 
     /// <summary>Records a call that was rejected immediately.</summary>

@@ -29,9 +29,12 @@ internal sealed class ServerMetrics
         AddVersions();
         HealthSuccesses = All.Counter("etcd_server_health_success", "Requests to /health that succeeded.");
         HealthFailures = All.Counter("etcd_server_health_failures", "Requests to /health that failed.");
+        WatchSends = new(All);
     }
 
     public MetricSet All { get; } = new();
+
+    public WatchSendMetrics WatchSends { get; }
 
     public Counter HealthSuccesses { get; }
 
@@ -136,10 +139,14 @@ internal sealed class ServerMetrics
     {
         All.ObserveInfo("raft_build_info", "Version of this software.", "version", () => ProductVersion.Own);
         All.ObserveInfo(
-            "etcd_server_version", "Version of the etcd API that this member serves.", "server_version", () => ProductVersion.EtcdApi);
+            "etcd_server_version", "Version of the etcd API that this member serves.", "server_version",
+            () => _options.EtcdVersion.Server);
         All.ObserveInfo(
             "etcd_cluster_version", "Version of the etcd API that the cluster serves.", "cluster_version",
-            () => _host.Running is null ? null : ProductVersion.EtcdCluster[..ProductVersion.EtcdCluster.LastIndexOf('.')]);
+            () => _host.Running is null ? null : _options.EtcdVersion.Minor);
+        All.ObserveGauges(
+            "etcd_server_feature_enabled", "Whether a feature gate is enabled. Gates that have no effect here are absent.",
+            ["name", "stage"], () => [(["InitialCorruptCheck", "ALPHA"], _options.InitialCorruptCheck ? 1 : 0)]);
         All.ObserveInfo(
             "etcd_server_id", "Member ID.", "server_id",
             () => _host.Running?.Identity.MemberId.ToString("x", CultureInfo.InvariantCulture));

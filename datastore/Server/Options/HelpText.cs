@@ -29,10 +29,10 @@ internal static class HelpText
         """;
 
     /// <summary>Scripts that start etcd parse its first line, or search for it.</summary>
-    public static string Version => Path.GetFileNameWithoutExtension(FindProgramName()) != "etcd"
-        ? $"{ProductVersion.Own}\netcd Version: {ProductVersion.EtcdApi}"
+    public static string DescribeVersion(EtcdVersion etcd) => Path.GetFileNameWithoutExtension(FindProgramName()) != "etcd"
+        ? $"{ProductVersion.Own}\netcd Version: {etcd.Server}"
         : $"""
-          etcd Version: {ProductVersion.EtcdApi}
+          etcd Version: {etcd.Server}
           Git SHA: none (Raft {ProductVersion.Own})
           Go Version: none ({RuntimeInformation.FrameworkDescription})
           Go OS/Arch: {Platform}/{(RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? "arm64" : "amd64")}

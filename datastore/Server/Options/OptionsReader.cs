@@ -23,9 +23,9 @@ internal static partial class OptionsReader
     {
         var problems = new List<string>();
         var flags = new FlagParser(arguments, problems);
-        if (flags.WantsHelp || flags.WantsVersion)
+        if (flags.WantsHelp)
         {
-            Console.WriteLine(flags.WantsHelp ? HelpText.Help : HelpText.Version);
+            Console.WriteLine(HelpText.Help);
             return (null, 0);
         }
 
@@ -34,6 +34,13 @@ internal static partial class OptionsReader
         var file = path is [_, ..] ? new ConfigurationFile(path, problems).Read() : [];
         var own = ReadVariables(OwnPrefix, environment);
         var etcd = ReadVariables(EtcdPrefix, environment);
+        if (flags.WantsVersion)
+        {
+            var reported = EtcdVersion.Find(Find("reported-etcd-version", flags.Values, own, file, etcd)?.Text);
+            Console.WriteLine(HelpText.DescribeVersion(reported ?? EtcdVersion.Latest));
+            return (null, 0);
+        }
+
         var options = Combine(setting => Find(setting.Name, flags.Values, own, file, etcd), problems);
         if (problems.Count == 0)
         {

@@ -115,6 +115,8 @@ internal sealed record ServerOptions
     /// <inheritdoc cref="Node.NodeOptions.HoldsClusterVersion"/>
     public bool HoldClusterVersion { get; init; }
 
+    public EtcdVersion EtcdVersion { get; init; } = EtcdVersion.Latest;
+
     /// <summary>Whether the member checks its data against its peers before serving clients.</summary>
     public bool InitialCorruptCheck { get; init; }
 

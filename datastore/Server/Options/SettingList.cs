@@ -172,6 +172,10 @@ internal static class SettingList
             Aliases = ["experimental-initial-corrupt-check"],
         },
         new(
+            "reported-etcd-version", EtcdVersion.Latest.Server,
+            $"The version of etcd that clients see: {EtcdVersions}. The member serves the same API with each.",
+            (o, v) => o with { EtcdVersion = ReportedVersion(v) }),
+        new(
             "feature-gates", "",
             "etcd's feature gates, as NAME=true, separated by commas. InitialCorruptCheck overrides --initial-corrupt-check. The others "
             + "have no effect.",

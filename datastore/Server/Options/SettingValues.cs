@@ -145,6 +145,11 @@ internal static class SettingValues
         _ => throw new SettingException($"invalid gate '{gate}': expected NAME=true or NAME=false"),
     };
 
+    public static string EtcdVersions => string.Join(" or ", EtcdVersion.All.Select(version => version.Server));
+
+    public static EtcdVersion ReportedVersion(string text) =>
+        EtcdVersion.Find(text) ?? throw new SettingException($"invalid version '{text}': expected {EtcdVersions}");
+
     /// <summary>Parses an integer with Go's prefixes and underscores. Unlike in Go, a leading zero does not mean octal.</summary>
     public static long? ParseInteger(string text)
     {

@@ -12,6 +12,9 @@ internal static class RequestMetadata
     public static string? FindMetadata(this HttpContext context, string name) =>
         context.Request.Headers.TryGetValue(name, out var value) ? value.ToString() : null;
 
+    /// <summary>Returns the API version that etcd's Go client announces, such as 3.6, or null.</summary>
+    public static string? FindClientVersion(this HttpContext context) => context.FindMetadata("client-api-version");
+
     /// <summary>
     /// Whether the client sent <c>hasleader: true</c>, which makes requests fail instead of waiting when there is no leader. As in etcd,
     /// only the first value is used if the client sends several.

@@ -26,6 +26,15 @@ internal static class RpcErrors
         },
         error.Message));
 
+    /// <summary>
+    /// The error with which a learner refuses a call. etcd 3.6 changed its code, and a Go client tries another member only after the code
+    /// of its own version.
+    /// </summary>
+    public static RpcException NotForLearner(HttpContext context) =>
+        Version.TryParse(context.FindClientVersion(), out var version) && version >= new Version(3, 6)
+            ? Create(NodeError.NotForLearner with { Kind = NodeErrorKind.FailedPrecondition })
+            : Create(NodeError.NotForLearner);
+
     /// <summary>The error that an uninitialized member returns to clients.</summary>
     public static RpcException Uninitialized() => new(new Status(
         StatusCode.Unavailable, "raftserver: this member does not belong to a cluster yet; waiting for raft.v1.Bootstrap/Initialize"));
@@ -52,9 +61,10 @@ internal static class RpcErrors
     }
 
     /// <summary>Returns the status for a rejected request, or null for other exceptions.</summary>
-    public static RpcException? FromRejection(Exception error) => error switch
+    public static RpcException? FromRejection(Exception error, HttpContext context) => error switch
     {
         RequestRejectedException rejection when rejection.Error == NodeError.Abandoned => new(CallDeadline.Exceeded),
+        RequestRejectedException rejection when rejection.Error == NodeError.NotForLearner => NotForLearner(context),
         RequestRejectedException rejection => Create(rejection.Error),
         CommandRejectedException rejection => Create(rejection.Error),
         WatchOverloadException => new(new Status(StatusCode.Unavailable, error.Message)),
@@ -62,13 +72,13 @@ internal static class RpcErrors
     };
 
     /// <summary>Runs a request and converts rejections to gRPC errors.</summary>
-    public static async Task<T> RunAsync<T>(Func<Task<T>> request)
+    public static async Task<T> RunAsync<T>(ServerCallContext context, Func<Task<T>> request)
     {
         try
         {
             return await request();
         }
-        catch (Exception error) when (FromRejection(error) is { } status)
+        catch (Exception error) when (FromRejection(error, context.GetHttpContext()) is { } status)
         {
             throw status;
         }

@@ -10,7 +10,7 @@ namespace Raft.Server.Services;
 internal static partial class DowngradeTarget
 {
     /// <summary>Returns the version normalized to MAJOR.MINOR.0, or an error if it is not a valid target.</summary>
-    public static (string Version, StoreError? Error) Parse(string text)
+    public static (string Version, StoreError? Error) Parse(string text, EtcdVersion current)
     {
         var match = Pattern().Match(text);
         if (!match.Success || !IsNumber("major", out var major) || !IsNumber("minor", out var minor) || !IsNumber("patch", out _))
@@ -19,7 +19,7 @@ internal static partial class DowngradeTarget
         }
 
         var version = string.Create(CultureInfo.InvariantCulture, $"{major}.{minor}.0");
-        return (version, version == ProductVersion.EtcdDowngrade ? null : StoreError.InvalidDowngradeTarget);
+        return (version, current.CanDowngradeTo(major, minor) ? null : StoreError.InvalidDowngradeTarget);
 
         bool IsNumber(string name, out long number)
         {

@@ -12,11 +12,11 @@ internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> lo
 {
     /// <param name="error">Any exception except an <see cref="RpcException"/>.</param>
     public RpcException Convert(Exception error, ServerCallContext context) =>
-        Convert(error, context.Method, context.CancellationToken.IsCancellationRequested || HasLeft(context.GetHttpContext()));
+        Convert(error, context.GetHttpContext(), context.Method, context.CancellationToken.IsCancellationRequested);
 
     /// <inheritdoc cref="Convert(Exception, ServerCallContext)"/>
     public RpcException Convert(Exception error, HttpContext context) =>
-        Convert(error, context.Request.Path.Value!, HasLeft(context));
+        Convert(error, context, context.Request.Path.Value!, isCanceled: false);
 
     /// <summary>Awaits a call and converts any exception to a gRPC error. Does not allocate if the call has already succeeded.</summary>
     public Task<T> ConvertAsync<T>(Task<T> call, ServerCallContext context)
@@ -40,7 +40,7 @@ internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> lo
     private static bool HasLeft(HttpContext context) =>
         context.RequestAborted.IsCancellationRequested || context.Features.Get<CallDeadline>() is { HasLeft: true };
 
-    private RpcException Convert(Exception error, string method, bool hasClientLeft)
+    private RpcException Convert(Exception error, HttpContext context, string method, bool isCanceled)
     {
         // Some clients resend after Unavailable, and even after Unknown. The next member would then apply the write a second time.
         if (error is RequestRejectedException { IsDefiniteError: false, Error: { Kind: NodeErrorKind.Unavailable } cause }
@@ -50,12 +50,12 @@ internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> lo
                 new Status(StatusCode.DataLoss, $"{cause.Message}; the write may have taken effect on the other members"));
         }
 
-        if (RpcErrors.FromRejection(error) is { } rejection)
+        if (RpcErrors.FromRejection(error, context) is { } rejection)
         {
             return rejection;
         }
 
-        if (hasClientLeft)
+        if (isCanceled || HasLeft(context))
         {
             return RpcErrors.Canceled();
         }

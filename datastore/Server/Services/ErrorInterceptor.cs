@@ -3,7 +3,6 @@
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
-using Raft.Node;
 using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Rpc;
@@ -64,7 +63,7 @@ internal sealed class ErrorInterceptor(MemberHost host, ErrorConverter errors) :
         if (member.Node.Status.IsLearner
             && !Array.Exists(ServedByLearners, method => context.Method.StartsWith(method, StringComparison.OrdinalIgnoreCase)))
         {
-            throw RpcErrors.Create(NodeError.NotForLearner);
+            throw RpcErrors.NotForLearner(context.GetHttpContext());
         }
 
         member.CheckRequiredLeader(context.GetHttpContext());

@@ -6,7 +6,6 @@ using Raft.KeyValue;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Requests;
 using Raft.KeyValue.Standby;
-using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Accounting;
@@ -250,7 +249,7 @@ internal sealed class KvService(
         var member = host.Require();
         if (!isSerializableRange && member.Node.Status.IsLearner)
         {
-            throw RpcErrors.Create(NodeError.NotForLearner);
+            throw RpcErrors.NotForLearner(context);
         }
 
         member.CheckRequiredLeader(context);

@@ -84,7 +84,7 @@ internal sealed class LeaseService(
                 requestStream, responseStream, (request, stop) => renewals.StartAsync(() => RenewAsync(member, request), stop));
             await stream.RunAsync(ended.Token);
         }
-        catch (Exception error) when (RpcErrors.FromRejection(error) is { } status)
+        catch (Exception error) when (RpcErrors.FromRejection(error, context.GetHttpContext()) is { } status)
         {
             throw status;
         }

@@ -40,7 +40,7 @@ internal sealed class MaintenanceService(
         var response = new StatusResponse
         {
             Header = member.CompleteHeader(null),
-            Version = ProductVersion.EtcdApi,
+            Version = options.EtcdVersion.Server,
             DbSize = total,
             DbSizeInUse = inUse,
             Leader = status.Consensus.Leader.Value,
@@ -48,7 +48,7 @@ internal sealed class MaintenanceService(
             RaftTerm = status.Consensus.Term.Value,
             RaftAppliedIndex = status.Consensus.Applied.Value,
             IsLearner = status.IsLearner,
-            StorageVersion = ProductVersion.EtcdCluster,
+            StorageVersion = options.EtcdVersion.Cluster,
             DbSizeQuota = options.QuotaBackendBytes,
         };
         if (status.Consensus.Leader == MemberId.None)
@@ -154,7 +154,7 @@ internal sealed class MaintenanceService(
                 member.Pace.Begin(StorePace.GetPatience(CallDeadline.Of(context).Remaining), context.CancellationToken),
                 (chunk, ended) =>
                 {
-                    (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), ProductVersion.EtcdCluster);
+                    (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), options.EtcdVersion.Cluster);
                     return responseStream.WriteAsync(chunk, ended);
                 },
                 context.CancellationToken);
@@ -182,7 +182,7 @@ internal sealed class MaintenanceService(
         var target = "";
         if (request.Action != DowngradeRequest.Types.DowngradeAction.Cancel)
         {
-            (target, var error) = DowngradeTarget.Parse(request.Version);
+            (target, var error) = DowngradeTarget.Parse(request.Version, options.EtcdVersion);
             RpcErrors.ThrowIfError(error);
         }
 
@@ -191,7 +191,7 @@ internal sealed class MaintenanceService(
             : await ChangeAsync<DowngradeResponse>(
                 member, new Command { Downgrade = new DowngradeRequest { Action = request.Action, Version = target } }, context);
         response.Header = member.CompleteHeader(response.Header);
-        response.Version = ProductVersion.EtcdCluster;
+        response.Version = options.EtcdVersion.Cluster;
         return response;
     }
 

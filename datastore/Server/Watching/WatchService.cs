@@ -7,6 +7,7 @@ using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
+using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 using Raft.Server.Services;
@@ -16,7 +17,8 @@ namespace Raft.Server.Watching;
 
 /// <summary>Implements etcdserverpb.Watch.</summary>
 internal sealed class WatchService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, WatchScheduler scheduler, LoadTable load, CallerAccounts accounts)
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, WatchScheduler scheduler, LoadTable load, CallerAccounts accounts,
+    ServerMetrics metrics)
     : WatchMethods.WatchBase
 {
     public override async Task Watch(
@@ -31,7 +33,7 @@ internal sealed class WatchService(
             using var accounting = new WatchAccounting(load, accounts, context.GetHttpContext());
             await using var session = new WatchSession(
                 member, options, requestStream, new WatchWriter(responseStream, context, scheduler, accounts), scheduler,
-                new WatchAccess(member, callers, scheduler, context.GetHttpContext()), accounting);
+                new WatchAccess(member, callers, scheduler, context.GetHttpContext()), accounting, metrics.WatchSends);
             await session.RunAsync(ended.Token);
         }
         catch (Exception error) when (error is OperationCanceledException or IOException && !DataDamage.IsReportedBy(error))

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Diagnostics;
 using System.Threading.Channels;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Lifecycle;
+using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Services;
 using Raft.Serving.Watching;
@@ -28,6 +30,7 @@ internal sealed class WatchSession : IAsyncDisposable
     private readonly WatchScheduler _scheduler;
     private readonly WatchAccess _access;
     private readonly WatchAccounting _accounting;
+    private readonly WatchSendMetrics _metrics;
     private readonly WatchChannel _stream;
     private readonly WakeUpQueue.Signal _work;
 
@@ -45,10 +48,11 @@ internal sealed class WatchSession : IAsyncDisposable
         WatchWriter responses,
         WatchScheduler scheduler,
         WatchAccess access,
-        WatchAccounting accounting)
+        WatchAccounting accounting,
+        WatchSendMetrics metrics)
     {
         (_member, _options, _requests, _responses, _access) = (member, options, requests, responses, access);
-        (_scheduler, _work, _accounting) = (scheduler, scheduler.CreateSignal(), accounting);
+        (_scheduler, _work, _accounting, _metrics) = (scheduler, scheduler.CreateSignal(), accounting, metrics);
         _stream = member.Node.Watches.OpenChannel(_work.Set);
     }
 
@@ -142,6 +146,7 @@ internal sealed class WatchSession : IAsyncDisposable
 
     private async Task WriteAsync(WatchMessage message, bool moreFollows, CancellationToken cancellation)
     {
+        var started = Stopwatch.GetTimestamp();
         var from = 0;
         do
         {
@@ -150,6 +155,7 @@ internal sealed class WatchSession : IAsyncDisposable
             from = until;
         }
         while (from < message.Events.Count);
+        _metrics.Sent(started, message.Events.Count);
     }
 
     /// <summary>
@@ -209,7 +215,14 @@ internal sealed class WatchSession : IAsyncDisposable
     {
         if (_stream.PendingCount <= PendingMax && _sendingProgress.IsCompleted)
         {
-            _sendingProgress = _scheduler.CallHubAsync(_stream.SendProgress).AsTask();
+            _sendingProgress = QueueProgressAsync();
         }
+    }
+
+    private async Task QueueProgressAsync()
+    {
+        var started = Stopwatch.GetTimestamp();
+        await _scheduler.CallHubAsync(_stream.SendProgress);
+        _metrics.QueuedProgress(started);
     }
 }

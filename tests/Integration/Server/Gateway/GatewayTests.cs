@@ -36,9 +36,9 @@ public sealed class GatewayTests(EmptyCluster empty)
             """{"header":{"revision":"4"},"kv":{"key":"bXkvNjk0ZDczZTg5YzRiYTEwYg==","create_revision":"4","mod_revision":"4","version":"1","lease":"7587848390080962827"}}""",
             await PostAsync(url, "election/leader", """{"name":"bXk="}"""));
         AssertResponse(
-            """{"header":{"revision":"4"},"version":"3.5.0"}""",
+            """{"header":{"revision":"4"},"version":"3.7.0"}""",
             await PostAsync(url, "maintenance/downgrade", """{"action":"VALIDATE","version":"3.4"}"""));
-        Assert.Equal("3.5.0", (await PostAsync(url, "maintenance/status", "{}")).Response["storageVersion"]!.GetValue<string>());
+        Assert.Equal("3.7.0", (await PostAsync(url, "maintenance/status", "{}")).Response["storageVersion"]!.GetValue<string>());
     }
 
     /// <summary>etcd 3.5 accepts all of these forms.</summary>

@@ -33,11 +33,12 @@ public sealed class EtcdLauncherTests : IDisposable
     }
 
     [Theory]
-    [InlineData("etcd", @"\Aetcd Version: 3\.5\.30\n")]
-    [InlineData("raft-server", @"\A\d+\.\d+\.\d+\S*\netcd Version: ")]
-    public async Task The_version_output_depends_on_the_name(string name, string expected)
+    [InlineData("etcd", "", @"\Aetcd Version: 3\.7\.1\n")]
+    [InlineData("etcd", "RAFT_REPORTED_ETCD_VERSION=3.5.30", @"\Aetcd Version: 3\.5\.30\n")]
+    [InlineData("raft-server", "", @"\A\d+\.\d+\.\d+\S*\netcd Version: ")]
+    public async Task The_version_output_depends_on_the_name(string name, string variable, string expected)
     {
-        await using var shell = Shell($"ln -s \"$0\" {name} && ./{name} -version");
+        await using var shell = Shell($"ln -s \"$0\" {name} && {variable} ./{name} -version");
 
         Assert.Equal(0, await shell.WaitForExitAsync());
         Assert.Matches(expected, shell.Output);

@@ -11,7 +11,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Server.Tests.Metrics;
 
 /// <summary>
-/// Verifies that the metrics used by etcd's published dashboards and alerts have the same names, types and labels as in etcd 3.5, and
+/// Verifies that the metrics used by etcd's published dashboards and alerts have the same names, types and labels as in etcd, and
 /// that the same workload produces the same numbers of calls, messages and operations.
 /// </summary>
 [Trait("Needs", "programs")]
@@ -26,7 +26,7 @@ public sealed partial class EtcdParityTests
         "etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes",
         "etcd_server_has_leader", "etcd_server_is_leader", "etcd_server_is_learner", "etcd_server_leader_changes_seen_total",
         "etcd_server_proposals_applied_total", "etcd_server_proposals_committed_total", "etcd_server_proposals_failed_total",
-        "etcd_server_proposals_pending", "etcd_server_quota_backend_bytes", "etcd_cluster_version",
+        "etcd_server_proposals_pending", "etcd_server_quota_backend_bytes",
         "etcd_disk_wal_fsync_duration_seconds", "etcd_disk_backend_commit_duration_seconds", "etcd_disk_backend_snapshot_duration_seconds",
         "etcd_debugging_mvcc_current_revision", "etcd_debugging_mvcc_compact_revision", "etcd_debugging_mvcc_events_total",
         "etcd_debugging_mvcc_watcher_total", "etcd_debugging_mvcc_slow_watcher_total", "etcd_debugging_mvcc_watch_stream_total",
@@ -40,7 +40,16 @@ public sealed partial class EtcdParityTests
     private static readonly string[] WithOwnLabels =
     [
         "etcd_server_version", "etcd_server_id", "etcd_network_active_peers", "etcd_network_peer_sent_bytes_total",
-        "etcd_network_peer_received_bytes_total", "etcd_network_peer_round_trip_time_seconds",
+        "etcd_network_peer_received_bytes_total", "etcd_network_peer_round_trip_time_seconds", "etcd_cluster_version",
+    ];
+
+    /// <summary>Metrics that etcd 3.5 lacks, and whose labels have the same values on both servers.</summary>
+    private static readonly string[] OfEtcd37 =
+    [
+        "etcd_server_range_duration_seconds", "etcd_debugging_server_watch_send_loop_watch_stream_duration_seconds",
+        "etcd_debugging_server_watch_send_loop_watch_stream_duration_per_event_seconds",
+        "etcd_debugging_server_watch_send_loop_control_stream_duration_seconds",
+        "etcd_debugging_server_watch_send_loop_progress_duration_seconds",
     ];
 
     private static readonly ByteString Key = ByteString.CopyFromUtf8("key");
@@ -57,10 +66,11 @@ public sealed partial class EtcdParityTests
         var actual = await ScrapeUnderLoadAsync(ours.Members[0].ClientUrl);
         var expected = await ScrapeUnderLoadAsync(etcd.Members[0].ClientUrl);
 
+        string[] equal = [.. WithEqualLabels, .. EtcdRelease.IsAtLeast(3, 7) ? OfEtcd37 : []];
         Assert.All(
-            WithEqualLabels.Concat(WithOwnLabels),
+            equal.Concat(WithOwnLabels),
             metric => Assert.Equal((metric, expected.Types[metric]), (metric, actual.Types.GetValueOrDefault(metric))));
-        Assert.All(WithEqualLabels, metric => Assert.Empty(expected.SeriesOf(metric).Where(IsEtcdSeries).Except(actual.SeriesOf(metric))));
+        Assert.All(equal, metric => Assert.Empty(expected.SeriesOf(metric).Where(IsEtcdSeries).Except(actual.SeriesOf(metric))));
         Assert.All(WithOwnLabels, metric => Assert.Equal(Names(expected, metric), Names(actual, metric)));
         Assert.Equal(Counts(expected), Counts(actual));
         Assert.Equal(1, actual["etcd_debugging_lease_granted_total"]);
@@ -144,10 +154,15 @@ public sealed partial class EtcdParityTests
     /// </summary>
     private static IEnumerable<string> Counts(Scrape metrics) => metrics.Samples
         .Where(static sample => sample.Value > 0 && Counted().IsMatch(sample.Key))
+        .Where(static sample => !EtcdRelease.IsAtLeast(3, 6) || !CountedDifferently().IsMatch(sample.Key))
         .Select(static sample => $"{sample.Key} {sample.Value}")
         .Order(StringComparer.Ordinal);
 
-    [GeneratedRegex("(?<=(To|From|Local|Remote|server_id|server_version)=\")[^\"]*")]
+    /// <summary>From 3.6 on, etcd counts the end of a request stream and the error of a unary call as messages.</summary>
+    [GeneratedRegex("^grpc_server_msg_(received_total.*bidi_stream|sent_total.*unary)")]
+    private static partial Regex CountedDifferently();
+
+    [GeneratedRegex("(?<=(To|From|Local|Remote|server_id|server_version|cluster_version)=\")[^\"]*")]
     private static partial Regex LabelValue();
 
     [GeneratedRegex(

@@ -6,9 +6,7 @@ using static Raft.Protocol.Etcd.DowngradeRequest.Types;
 
 namespace Raft.Server.Tests.Services;
 
-/// <summary>
-/// Verifies that Maintenance.Downgrade returns the same responses as etcd 3.5; see <c>tests/Integration/Differential</c>.
-/// </summary>
+/// <summary>Tests Maintenance.Downgrade. <c>tests/Integration/Differential</c> compares its responses with those of etcd.</summary>
 public sealed class DowngradeTests
 {
     [Fact]
@@ -18,13 +16,13 @@ public sealed class DowngradeTests
         var leader = await cluster.WaitForLeaderAsync();
         var follower = cluster.Members.First(member => member != leader);
         var (first, second) = (MaintenanceOf(cluster, leader), MaintenanceOf(cluster, follower));
-        Assert.Equal("3.5.0", (await first.DowngradeAsync(Request(DowngradeAction.Validate, "3.4.0"))).Version);
+        Assert.Equal("3.7.0", (await first.DowngradeAsync(Request(DowngradeAction.Validate, "3.4.0"))).Version);
         Assert.Equal(new DowngradeInfo(), (await second.StatusAsync(new())).DowngradeInfo);
 
         // Send the request to a follower to exercise forwarding.
         var enabled = await second.DowngradeAsync(Request(DowngradeAction.Enable, "3.4.7"));
 
-        Assert.Equal("3.5.0", enabled.Version);
+        Assert.Equal("3.7.0", enabled.Version);
         Assert.NotEqual(0ul, enabled.Header.MemberId);
         await AssertRejectedAsync(
             first, Request(DowngradeAction.Enable, "3.4.0"), StatusCode.FailedPrecondition,
@@ -55,17 +53,17 @@ public sealed class DowngradeTests
     }
 
     [Fact]
-    public async Task Accepts_only_the_previous_minor_version()
+    public async Task Accepts_only_earlier_minor_versions_down_to_3_4()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var maintenance = MaintenanceOf(cluster, cluster.Members[0]);
 
-        foreach (var version in new[] { "3.4", "3.4.0", "3.4.16", "03.04.00", "3.4.0-rc.1+build", "3.4.0-" })
+        foreach (var version in new[] { "3.4", "3.4.0", "3.4.16", "03.04.00", "3.4.0-rc.1+build", "3.4.0-", "3.5.0", "3.6" })
         {
             await maintenance.DowngradeAsync(Request(DowngradeAction.Validate, version));
         }
 
-        foreach (var version in new[] { "3.5.0", "3.5", "3.3.0", "3.6.0", "4.4.0", "2.4.0" })
+        foreach (var version in new[] { "3.7.0", "3.7", "3.3.0", "3.8.0", "4.4.0", "2.4.0" })
         {
             await AssertRejectedAsync(
                 maintenance, Request(DowngradeAction.Enable, version), StatusCode.InvalidArgument,
