@@ -4,12 +4,13 @@ using Raft.Differential.Tests.Comparison;
 using Raft.Differential.Tests.Requests;
 using Raft.Differential.Tests.Scenarios;
 using Raft.Differential.Tests.Servers;
+using Raft.Processes;
 using Raft.Protocol.Etcd;
 using static Raft.Protocol.Etcd.DowngradeRequest.Types;
 
 namespace Raft.Differential.Tests;
 
-/// <summary>Compares this server with etcd 3.5. Both must return the same results, except for known differences.</summary>
+/// <summary>Compares this server with etcd. Both must return the same results, except for known differences.</summary>
 public sealed class DifferentialTests
 {
     private const int SequencesUntilDetected = 60;
@@ -29,13 +30,13 @@ public sealed class DifferentialTests
     public async Task Enables_and_cancels_downgrades_like_etcd()
     {
         await using var pair = await ServerPair.StartAsync();
-        DowngradeRequest enabling =
-            new() { Action = DowngradeAction.Enable, Version = "3.4.7" }, canceling = new() { Action = DowngradeAction.Cancel };
+        var enabling = new DowngradeRequest { Action = DowngradeAction.Enable, Version = $"{MaintenanceRequests.Previous}.7" };
+        var canceling = new DowngradeRequest { Action = DowngradeAction.Cancel };
         var difference = await pair.RunAsync(
         [
             new CallStep(enabling),
             new CallStep(enabling),
-            new CallStep(new DowngradeRequest { Version = "3.4.0" }),
+            new CallStep(new DowngradeRequest { Version = MaintenanceRequests.Previous }),
             new CallStep(new DowngradeRequest { Version = "3.3.0" }),
             new CallStep(new DowngradeRequest { Version = "x" }),
             new CallStep(new StatusRequest()),
@@ -45,7 +46,7 @@ public sealed class DifferentialTests
         ]);
         Assert.True(difference is null, difference?.ToString());
         // etcd 3.5 executes both requests, but does not respond.
-        Assert.Equal(2, pair.KnownDifferences["Downgrades"]);
+        Assert.Equal(EtcdRelease.IsAtLeast(3, 6) ? 0 : 2, pair.KnownDifferences.GetValueOrDefault("Downgrades"));
     }
 
     /// <summary>Verifies that the comparison can actually detect a difference.</summary>

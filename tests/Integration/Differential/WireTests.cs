@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Raft.Differential.Tests.Servers;
 using Raft.Differential.Tests.Wire;
+using Raft.Processes;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Differential.Tests;
@@ -103,6 +104,7 @@ public sealed class WireTests
             var version = JsonNode.Parse((await server.HttpAsync("GET", "/version")).Body)!.AsObject();
             // This server also returns its own version.
             version.Remove("raft");
+            if (!EtcdRelease.IsAtLeast(3, 6)) version.Remove("storage");
             return version.ToJsonString();
         });
         Assert.True(pair.Differences.Count == 0, string.Join('\n', pair.Differences));

@@ -2,6 +2,7 @@
 
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.Processes;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Differential.Tests.Comparison;
@@ -22,6 +23,8 @@ internal sealed record KnownDifference(string Name, Func<IMessage, RpcResult, Rp
     private const string NoSuchToken = "etcdserver: invalid auth token";
     private const string PermissionDenied = "etcdserver: permission denied";
     private const string DuplicateKey = "etcdserver: duplicate key given in txn request";
+    private const string NoLease = "etcdserver: requested lease not found";
+    private const string NoKey = "etcdserver: key not found";
     private const string BareAuthPrefix = "auth: ";
 
     public static IReadOnlyList<KnownDifference> All { get; } =
@@ -38,15 +41,41 @@ internal sealed record KnownDifference(string Name, Func<IMessage, RpcResult, Rp
             && raft.Detail == "etcdserver: mvcc: required revision has been compacted"),
         new(RenewalPermissions, (request, etcd, raft) => request is LeaseKeepAliveRequest && IsDenied(etcd) && raft.Message is not null),
         new("Permission for the status", (request, etcd, raft) => request is StatusRequest && IsDenied(etcd) && raft.Message is not null),
+        new("Permission for the status of authentication", (request, etcd, raft) => !EtcdRelease.IsAtLeast(3, 7)
+            && request is AuthStatusRequest && etcd.Detail is NoUser or PermissionDenied && raft.Message is not null),
+        new("Permissions of the root role", (request, etcd, raft) => EtcdRelease.IsAtLeast(3, 6)
+            && request is AuthRoleGetRequest { Role: "root" }
+            && etcd.Message is AuthRoleGetResponse one && raft.Message is AuthRoleGetResponse other && Equals(one.Header, other.Header)),
         new("Errors of the Maintenance service", (_, etcd, raft) => etcd.Code == StatusCode.Unknown
             && etcd.Detail.StartsWith(BareAuthPrefix, StringComparison.Ordinal)
             && raft.Detail == $"etcdserver: {etcd.Detail[BareAuthPrefix.Length..]}"),
         new("Order of checks", (request, etcd, raft) => request is TxnRequest
             && etcd.Detail == DuplicateKey && IsDenied(raft)),
+        new("Order of errors in a write", (request, etcd, raft) => EtcdRelease.IsAtLeast(3, 6) && (etcd, raft) switch
+        {
+            ({ Code: StatusCode.OutOfRange }, { Detail: NoLease or NoKey }) => request is TxnRequest,
+            ({ Detail: NoLease }, { Detail: NoKey }) => request is TxnRequest or PutRequest,
+            _ => false,
+        }),
         new(
             "Downgrades", (request, etcd, raft) =>
                 request is DowngradeRequest { Action: not DowngradeRequest.Types.DowngradeAction.Validate }
             && etcd.Code == StatusCode.Unavailable && etcd.Detail == "etcdserver: request timed out" && raft.Message is DowngradeResponse),
+        new("Targets of a downgrade", (request, etcd, raft) => EtcdRelease.IsAtLeast(3, 6)
+            && etcd.Detail == "etcdserver: invalid downgrade target version"
+            && (raft.Detail == "etcdserver: cluster has a downgrade job in progress"
+                || (request is DowngradeRequest { Version: "3.4.0" } && raft.Message is not null))),
+        new("Canceling without a downgrade", (_, etcd, raft) => EtcdRelease.IsAtLeast(3, 6)
+            && etcd.Message is DowngradeResponse && raft.Detail == "etcdserver: no inflight downgrade job"),
+        new("Version in the response to a downgrade", (_, etcd, raft) => EtcdRelease.IsAtLeast(3, 6)
+            && etcd.Message is DowngradeResponse one && raft.Message is DowngradeResponse other
+            && Equals(one.Header, other.Header) && other.Version == "3.7.0"),
+        new("Spaces in the alarms of the status", (_, etcd, raft) => EtcdRelease.IsAtLeast(3, 7)
+            && etcd.Message is StatusResponse one && raft.Message is StatusResponse other
+            && WithoutSpaces(one).Equals(WithoutSpaces(other))),
+        new("Leases in lists of keys", (request, etcd, raft) => EtcdRelease.IsAtLeast(3, 7)
+            && etcd.Message is not null && raft.Message is not null
+            && etcd.Message.Equals(WithoutLeasesOfKeys(request, MessageFields.Copy(raft.Message)))),
     ];
 
     /// <summary>The names of known differences that only occur in scenarios.</summary>
@@ -57,4 +86,32 @@ internal sealed record KnownDifference(string Name, Func<IMessage, RpcResult, Rp
         All.FirstOrDefault(difference => difference.Covers(request, etcd, raft))?.Name;
 
     private static bool IsDenied(RpcResult result) => result.Detail is NoUser or NoSuchToken or PermissionDenied;
+
+    private static StatusResponse WithoutSpaces(StatusResponse status)
+    {
+        var copy = status.Clone();
+        for (var i = 0; i < copy.Errors.Count; i++) copy.Errors[i] = copy.Errors[i].Replace(" ", "", StringComparison.Ordinal);
+        return copy;
+    }
+
+    /// <summary>Removes the leases that etcd omits: it answers a range of keys from its index, unless it must sort by value.</summary>
+    private static IMessage? WithoutLeasesOfKeys(IMessage? request, IMessage? response)
+    {
+        switch (request, response)
+        {
+            case (RangeRequest { KeysOnly: true, SortTarget: not RangeRequest.Types.SortTarget.Value }, RangeResponse range):
+                foreach (var pair in range.Kvs) pair.Lease = 0;
+                break;
+            case (TxnRequest txn, TxnResponse results):
+                foreach (var (operation, result) in (results.Succeeded ? txn.Success : txn.Failure).Zip(results.Responses))
+                {
+                    WithoutLeasesOfKeys(operation.RequestRange, result.ResponseRange);
+                    WithoutLeasesOfKeys(operation.RequestTxn, result.ResponseTxn);
+                }
+
+                break;
+        }
+
+        return response;
+    }
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Protocol.Etcd;
+
 namespace Raft.Differential.Tests.Requests;
 
 /// <summary>
@@ -48,6 +50,9 @@ internal static class SequenceGenerator
                 (hasAuth ? 2 : 0, AuthRequests.Login)));
         }
 
-        return steps;
+        return [.. steps.Select(StreamEveryThirdRange)];
     }
+
+    private static SequenceStep StreamEveryThirdRange(SequenceStep step, int index) =>
+        step is CallStep { Request: RangeRequest } call && index % 3 == 0 ? call with { IsStreamed = true } : step;
 }

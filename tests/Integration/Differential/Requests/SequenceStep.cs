@@ -17,7 +17,10 @@ internal abstract record SequenceStep(string? User)
 /// <param name="User">See <see cref="SequenceStep"/>.</param>
 internal sealed record CallStep(IMessage Request, string? User = null) : SequenceStep(User)
 {
-    public override string ToString() => MessageText.Of(Request) + By;
+    /// <summary>Whether a <see cref="RangeRequest"/> goes to RangeStream. The result then consists of all pages.</summary>
+    public bool IsStreamed { get; init; }
+
+    public override string ToString() => (IsStreamed ? "streamed " : "") + MessageText.Of(Request) + By;
 }
 
 /// <summary>A message on a watch stream. The first message opens the stream.</summary>

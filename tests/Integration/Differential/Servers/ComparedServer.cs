@@ -72,9 +72,12 @@ internal sealed class ComparedServer : IAsyncDisposable
         {
             var request = _normalizer.Resolve(call.Request, now);
             var options = new CallOptions(MetadataOf(call.User), DateTime.UtcNow + ResponseTimeout);
-            var response = request is LeaseKeepAliveRequest keepAlive
-                ? await KeepAliveAsync(keepAlive, options)
-                : await RpcTable.CallAsync(_invoker, request, options);
+            var response = request switch
+            {
+                LeaseKeepAliveRequest keepAlive => await KeepAliveAsync(keepAlive, options),
+                RangeRequest range when call.IsStreamed && CanStream(range) => await MergePagesAsync(range, options),
+                _ => await RpcTable.CallAsync(_invoker, request, options),
+            };
             if (response is AuthenticateResponse authenticated) _tokens[((AuthenticateRequest)request).Name] = authenticated.Token;
             _normalizer.Hide(request, response);
             return new RpcResult(response);
@@ -150,13 +153,27 @@ internal sealed class ComparedServer : IAsyncDisposable
         return await call.RenewAsync(request) ?? throw new RpcException(new Status(StatusCode.OK, "the stream ended"));
     }
 
-    private Metadata MetadataOf(string? user) => user switch
+    /// <summary>etcd streams since 3.7, and only unfiltered lists in key order. Otherwise, its Range is the reference.</summary>
+    private bool CanStream(RangeRequest request) => _cluster.Program.Path != EtcdRelease.Server || (EtcdRelease.IsAtLeast(3, 7)
+        && request is { SortTarget: RangeRequest.Types.SortTarget.Key, SortOrder: not RangeRequest.Types.SortOrder.Descend }
+        && request is { MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 });
+
+    private async Task<IMessage> MergePagesAsync(RangeRequest request, CallOptions options)
     {
-        null => [],
-        AuthRequests.UnknownToken => new Metadata { { "token", "unknown.7" } },
-        _ when _tokens.TryGetValue(user, out var token) => new Metadata { { "token", token } },
-        _ => [],
-    };
+        using var call = new KV.KVClient(_invoker).RangeStream(request, options);
+        var merged = new RangeResponse();
+        await foreach (var page in call.ResponseStream.ReadAllAsync()) merged.MergeFrom(page.RangeResponse);
+        return merged;
+    }
+
+    /// <summary>Announces the version of etcd's own Go client, which decides the code with which a learner refuses a call.</summary>
+    private Metadata MetadataOf(string? user)
+    {
+        var metadata = new Metadata { { "client-api-version", EtcdRelease.Version.ToString(fieldCount: 2) } };
+        if (user == AuthRequests.UnknownToken) metadata.Add("token", "unknown.7");
+        else if (user is not null && _tokens.TryGetValue(user, out var token)) metadata.Add("token", token);
+        return metadata;
+    }
 
     private async Task ThrowIfExitedAsync(StatusCode code, SequenceStep step)
     {
