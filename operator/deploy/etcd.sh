@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Unpacks etcd, etcdutl and etcdctl of Debian's newest etcd 3.5 into the cache and prints the path of etcd. Does not need root, and works
-# offline after the first run. If RAFT_ETCD names an etcd binary with etcdutl and etcdctl beside it, prints that path instead.
+# offline after the first run. If RAFT_ETCD names an etcd binary with etcdutl and etcdctl next to it, prints that path instead.
 set -euo pipefail
 
 if [ -n "${RAFT_ETCD-}" ]; then

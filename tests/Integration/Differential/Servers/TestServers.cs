@@ -10,7 +10,7 @@ internal static class TestServers
     /// <summary>A tmpfs directory for the data, if available. These tests do not depend on disk speed or durability.</summary>
     private static readonly string? DataFolder = Directory.Exists("/dev/shm") ? "/dev/shm" : null;
 
-    /// <summary>The valid targets of a downgrade depend on the reported version, so the server reports 3.5 next to etcd 3.5.</summary>
+    /// <summary>The valid targets of a downgrade depend on the reported version, so the server reports 3.5 if the reference does.</summary>
     public static Task<LocalCluster> StartRaftAsync(params string[] options) =>
         StartAsync(EtcdRelease.IsAtLeast(3, 6) ? ServerProgram.Raft : ServerProgram.Raft.With("--reported-etcd-version=3.5.30"), options);
 
