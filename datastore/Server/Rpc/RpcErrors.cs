@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Raft.KeyValue;
 using Raft.Node;
@@ -28,10 +29,11 @@ internal static class RpcErrors
 
     /// <summary>
     /// The error with which a learner refuses a call. etcd 3.6 changed its code, and a Go client tries another member only after the code
-    /// of its own version.
+    /// of its own version. For watches and renewals, all versions connect again only after UNAVAILABLE.
     /// </summary>
     public static RpcException NotForLearner(HttpContext context) =>
         Version.TryParse(context.FindClientVersion(), out var version) && version >= new Version(3, 6)
+        && context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is not { Method.Type: MethodType.DuplexStreaming }
             ? Create(NodeError.NotForLearner with { Kind = NodeErrorKind.FailedPrecondition })
             : Create(NodeError.NotForLearner);
 

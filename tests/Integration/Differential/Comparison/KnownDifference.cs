@@ -14,6 +14,7 @@ namespace Raft.Differential.Tests.Comparison;
 /// </param>
 internal sealed record KnownDifference(string Name, Func<IMessage, RpcResult, RpcResult, bool> Covers)
 {
+    public const string LearnerStreams = "Watches and renewals";
     public const string MalformedMetadata = "Malformed metadata";
     public const string NegativeStartRevisions = "Negative start revisions";
     public const string RenewalPermissions = "Permission to renew a lease";
@@ -79,7 +80,7 @@ internal sealed record KnownDifference(string Name, Func<IMessage, RpcResult, Rp
     ];
 
     /// <summary>The names of known differences that only occur in scenarios.</summary>
-    public static IReadOnlyList<string> InScenarios { get; } = [MalformedMetadata, NegativeStartRevisions];
+    public static IReadOnlyList<string> InScenarios { get; } = [LearnerStreams, MalformedMetadata, NegativeStartRevisions];
 
     /// <summary>The name of the known difference that explains two results, or null.</summary>
     public static string? Find(IMessage request, RpcResult etcd, RpcResult raft) =>

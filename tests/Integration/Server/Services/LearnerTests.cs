@@ -38,16 +38,20 @@ public sealed class LearnerTests
             client => kv.RangeStream(new() { Key = Key }, client).ResponseStream.MoveNext(),
             client => new Cluster.ClusterClient(channel).MemberListAsync(new(), client).ResponseAsync,
             client => new Protocol.Etcd.Locks.Lock.LockClient(channel).LockAsync(new() { Name = Key }, client).ResponseAsync,
+        ];
+        Func<Metadata, Task>[] streams =
+        [
             client => new Watch.WatchClient(channel).Watch(client).ResponseStream.MoveNext(),
             client => new Lease.LeaseClient(channel).LeaseKeepAlive(client).ResponseStream.MoveNext(),
         ];
 
         foreach (var (version, code) in Clients)
         {
-            await Assert.AllAsync(calls, async call =>
+            await Assert.AllAsync([.. calls, .. streams], async call =>
             {
                 var refusal = await Assert.ThrowsAsync<RpcException>(() => call(version is null ? [] : [new(VersionKey, version)]));
-                Assert.Equal((version, code, NodeError.NotForLearner.Message), (version, refusal.StatusCode, refusal.Status.Detail));
+                var expected = streams.Contains(call) ? StatusCode.Unavailable : code;
+                Assert.Equal((version, expected, NodeError.NotForLearner.Message), (version, refusal.StatusCode, refusal.Status.Detail));
                 Assert.True(refusal.IsMemberDown(), "Our own clients must try another member, too.");
             });
         }
