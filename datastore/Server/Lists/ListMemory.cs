@@ -8,7 +8,7 @@ namespace Raft.Server.Lists;
 /// The memory for the parts of one list. A <i>turn</i> covers the part that is being sent, and is the only memory for which a list waits.
 /// <i>Spare</i> memory covers what it reads ahead. Not thread-safe.
 /// </summary>
-internal sealed class ListMemory(ResponseBudget budget, HttpContext context, TimeProvider time) : IDisposable
+internal sealed class ListMemory(ResponseBudget budget, HttpContext context, TimeProvider time)
 {
     private Reservation? _turn;
     private Reservation? _spare;
@@ -68,7 +68,7 @@ internal sealed class ListMemory(ResponseBudget budget, HttpContext context, Tim
         return ResponseBudget.AwaitResponseAsync(sending, context, bytes: 0);
     }
 
-    public void Dispose()
+    public void ReleaseAll()
     {
         _turn?.Dispose();
         _spare?.Dispose();

@@ -88,7 +88,7 @@ internal sealed class ListSender(
         finally
         {
             Ahead.Discard();
-            _memory.Dispose();
+            _memory.ReleaseAll();
             _list.Dispose();
         }
     }
