@@ -10,7 +10,8 @@ namespace Raft.Server.Lists;
 /// </summary>
 internal sealed class ReadAhead(ListMemory memory, ListWriter writer)
 {
-    private readonly Queue<ListPart> _scanned = [];
+    /// <summary>The parts, each with the memory that it uses.</summary>
+    private readonly Queue<(ListPart Part, long Bytes)> _scanned = [];
 
     public bool IsEmpty => _scanned.Count == 0;
 
@@ -24,13 +25,15 @@ internal sealed class ReadAhead(ListMemory memory, ListWriter writer)
     /// <param name="isSlow">Whether the client is known to be slow. If so, its list gets no spare memory in place of a turn.</param>
     public bool TryAdd(ListPart part, bool isSlow)
     {
-        if ((IsEmpty && !TryTakeTurn(part) && isSlow) || !memory.TryUse(part.HeldBytes))
+        // The first part gets all its memory at once. Otherwise, later parts could use up the turn, and the list would never advance.
+        var bytes = IsEmpty ? writer.SizeOf(part) : part.HeldBytes;
+        if ((IsEmpty && !TryTakeTurn(part) && isSlow) || !memory.TryUse(bytes))
         {
             part.Dispose();
             return false;
         }
 
-        _scanned.Enqueue(part);
+        _scanned.Enqueue((part, bytes));
         Length += part.Length;
         return true;
     }
@@ -45,13 +48,13 @@ internal sealed class ReadAhead(ListMemory memory, ListWriter writer)
         List<ListPart> round = [];
         if (_scanned.TryPeek(out var first))
         {
-            TryTakeTurn(first);
+            TryTakeTurn(first.Part);
         }
 
-        while ((round.Count == 0 || length > 0) && _scanned.TryPeek(out var part) && memory.TryUse(writer.SizeOf(part) - part.HeldBytes))
+        while ((round.Count == 0 || length > 0) && _scanned.TryPeek(out var next) && memory.TryUse(writer.SizeOf(next.Part) - next.Bytes))
         {
-            round.Add(_scanned.Dequeue());
-            (length, Length) = (length - part.Length, Length - part.Length);
+            round.Add(_scanned.Dequeue().Part);
+            (length, Length) = (length - next.Part.Length, Length - next.Part.Length);
         }
 
         return round;
@@ -59,10 +62,10 @@ internal sealed class ReadAhead(ListMemory memory, ListWriter writer)
 
     public void Discard()
     {
-        while (_scanned.TryDequeue(out var part))
+        while (_scanned.TryDequeue(out var scanned))
         {
-            memory.Free(part.HeldBytes);
-            part.Dispose();
+            memory.Free(scanned.Bytes);
+            scanned.Part.Dispose();
         }
 
         Length = 0;

@@ -109,6 +109,32 @@ public sealed class ListSenderTests
         Assert.Equal(0, _budget.ReservedBytes);
     }
 
+    /// <summary>Regression test: the outlines of later parts used up the turn of the first, and the list scanned them for ever.</summary>
+    [Fact]
+    public async Task Lists_complete_with_any_amount_of_spare_memory()
+    {
+        for (var key = 0; key < 2_000; key++)
+            _store.Put($"m{key:0000}", new string('m', key % 10 == 0 ? 100 : 520));
+        var request = new RangeRequest { Key = Bytes("k39"), RangeEnd = Bytes("n") };
+        var expected = _store.Range(request);
+
+        for (var taken = 4 * PartBytes; taken > 0; taken -= PartBytes / 2)
+        {
+            using var other = await _budget.ReserveMessageAsync(new FakeCall(7).Context, taken, TimeSpan.Zero);
+            var (client, json) = (new Client(), new FakeCall());
+            using var body = new MemoryStream();
+            json.Context.Response.Body = body;
+            using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+            await using var ending = limit.Token.Register(() => Array.ForEach([client.Call, json], static call => call.Abort()));
+
+            Assert.Equal(expected, await client.ReadAllAsync(SendAsync(client, client.Call, request)));
+            await SendAsync(new JsonListWriter(json.Context), json, request);
+
+            Assert.Equal(expected, RangeResponse.Parser.ParseJson(Encoding.UTF8.GetString(body.ToArray())));
+            Assert.Equal(taken, _budget.ReservedBytes);
+        }
+    }
+
     [Fact]
     public async Task Clients_that_have_stopped_delay_no_short_response_and_are_ended_when_a_list_needs_their_memory()
     {
