@@ -151,6 +151,7 @@ public sealed class ListSenderTests
         Assert.Equal(_expected.Kvs[7], Assert.Single(one.Kvs));
         Assert.DoesNotContain(stopped, static list => list.IsCompleted);
 
+        reader.Call.Context.Request.Headers.GrpcTimeout = "1H"; // otherwise, it would give up while the test's clock runs ahead
         var waiting = reader.ReadAllAsync(SendAsync(reader, reader.Call));
         await _time.AdvanceUntilAsync(() => stopped.Exists(static list => list.IsCompleted));
         Assert.Equal(_expected, await waiting);
