@@ -88,7 +88,9 @@ public sealed class StoreTransaction
     public long PendingBytes => _arena.AllocatedBytes + _overlay.LoadedValueBytes;
 
     /// <summary>The lowest cluster version whose members can read the store.</summary>
-    public uint ClusterVersionMin => Standby.CalculateSize() > 0 ? Protocol.ClusterVersion.Standby
+    public uint ClusterVersionMin =>
+        Standby is { IsStopping: true } or { Report.Comparison: not null } ? Protocol.ClusterVersion.StandbyProgress
+        : Standby.CalculateSize() > 0 ? Protocol.ClusterVersion.Standby
         : Quotas.Count > 0 ? Protocol.ClusterVersion.Quotas
         : _state.SeparatesValues ? Protocol.ClusterVersion.SeparateValues
         : Protocol.ClusterVersion.Initial;

@@ -44,14 +44,20 @@ public static class ClusterVersion
     /// <summary>The first version in which a cluster can be a standby, or be frozen for the promotion of one.</summary>
     public const uint Standby = 8;
 
+    /// <summary>The first version in which a standby records the progress of its comparison, and of the stop of its source.</summary>
+    public const uint StandbyProgress = 9;
+
     /// <summary>The highest version that this software supports.</summary>
-    public const uint Latest = 8;
+    public const uint Latest = 9;
 
     /// <summary>Returns the lowest version whose members understand the operation and all fields of a command.</summary>
     public static uint RequiredBy(Command command) => command.OperationCase switch
     {
         Command.OperationOneofCase.RaiseClusterVersion => Math.Max(3, command.RaiseClusterVersion.Version),
-        Command.OperationOneofCase.Standby => Standby,
+        Command.OperationOneofCase.Standby =>
+            command.Standby is { HasBeginStop: true } or { Phase.IsTimeout: true } or { Report.Report.Comparison: not null }
+                ? StandbyProgress
+                : Standby,
         _ when command is { Identity.HasPasswordStamp: true } or { GrantToken.HasPasswordStamp: true } => PasswordStamps,
         Command.OperationOneofCase.SetQuota => Quotas,
         _ when command.Origin is not null || command.PermitsPassword => OriginsAndHealth,

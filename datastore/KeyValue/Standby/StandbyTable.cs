@@ -47,6 +47,7 @@ internal sealed class StandbyTable(Overlay overlay, StandbyState state)
         StandbyChange.ActionOneofCase.ForceAtRevision => Force(change.ForceAtRevision, revision, unixMs),
         StandbyChange.ActionOneofCase.Freeze => Freeze(change.Freeze),
         StandbyChange.ActionOneofCase.Release => Release(change.Release),
+        StandbyChange.ActionOneofCase.BeginStop => BeginStop(change.BeginStop),
         StandbyChange.ActionOneofCase.Passwords => SetPasswords(change.Passwords, auth),
         _ => StandbyErrors.InvalidChange,
     };
@@ -99,8 +100,9 @@ internal sealed class StandbyTable(Overlay overlay, StandbyState state)
     /// <summary>Ends the current attempt, if there is one. Only then may the agent release the source.</summary>
     public void Abandon(string reason, long unixMs)
     {
-        if (State.IsPromoting)
-            Change(next => (next.Phase, next.PhaseUnixMs, next.AbandonedBecause) = (Phase.Following, unixMs, reason));
+        if (!State.IsPromoting)
+            return;
+        Change(next => (next.Phase, next.PhaseUnixMs, next.AbandonedBecause, next.IsStopping) = (Phase.Following, unixMs, reason, false));
     }
 
     private StoreError? ChangePhase(PhaseChange change, long revision, long unixMs)
@@ -110,6 +112,8 @@ internal sealed class StandbyTable(Overlay overlay, StandbyState state)
             return StandbyErrors.NotStandby;
         if (isCurrent && change.Phase == State.Phase)
             return null;
+        if (change.IsTimeout && State.HasStopBegun)
+            return StandbyErrors.OtherPhase;
         if (isCurrent && change.Phase == Phase.Following && State.IsPromoting)
         {
             Abandon(change.Reason, unixMs);
@@ -130,13 +134,23 @@ internal sealed class StandbyTable(Overlay overlay, StandbyState state)
         return null;
     }
 
+    private StoreError? BeginStop(uint attempt)
+    {
+        if (attempt != State.Attempt || State.Phase is not (Phase.Drained or Phase.Confirmed))
+            return StandbyErrors.OtherPhase;
+
+        Change(static next => next.IsStopping = true);
+        return null;
+    }
+
     private StoreError? Force(long approvedRevision, long revision, long unixMs)
     {
         if (State.Serves)
             return StandbyErrors.NotStandby;
         if (approvedRevision != revision)
             return StandbyErrors.OtherRevision;
-        if (State.HasSourceAt(unixMs))
+        // Released entries have this result. A member refuses to propose the change for a stalled standby too.
+        if (State.HasSourceAt(unixMs) && State.Stall is null)
             return StandbyErrors.SourceRuns;
 
         Change(next =>

@@ -10,6 +10,9 @@ public partial class StandbyState
     /// <summary>For this long after a report or a response, the agent or the source counts as running.</summary>
     public const long SilenceMs = 10_000;
 
+    /// <summary>The agent's problem while it cannot rule out that the frozen etcd has accepted writes.</summary>
+    public const string Unwatched = "the agent has not watched etcd from its freeze to its stop, so writes may have been missed";
+
     public bool IsStandby => Phase is not (Types.Phase.None or Types.Phase.Promoted);
 
     public bool IsPromoting => IsStandby && Phase != Types.Phase.Following;
@@ -22,8 +25,17 @@ public partial class StandbyState
     /// <summary>Why the standby needs a user to follow again, or null.</summary>
     public string? Stall => !IsStandby ? null : Divergence.Length > 0 ? Divergence : Report is { IsStalled: true } ? Report.Problem : null;
 
-    /// <summary>Whether the standby follows a running source, so that a forced promotion would leave two writable clusters.</summary>
-    public bool HasSourceAt(long unixMs) => IsStandby && Stall is null && unixMs - ContactUnixMs < SilenceMs;
+    /// <summary>Whether an abandoned attempt may still freeze the source.</summary>
+    public bool IsReleasePending => Phase == Types.Phase.Following && MaySourceBeFrozen;
+
+    /// <summary>Whether members of the source may have been stopped, so that a timeout must not abandon the attempt.</summary>
+    public bool HasStopBegun => IsStopping || Phase == Types.Phase.Confirmed;
+
+    /// <summary>Whether the attempt can only complete after a new check of the running source.</summary>
+    public bool IsUnwatched => IsPromoting && Report is { Problem: Unwatched };
+
+    /// <summary>Whether the source works, so that a forced promotion would leave two writable clusters.</summary>
+    public bool HasSourceAt(long unixMs) => IsStandby && unixMs - ContactUnixMs < SilenceMs;
 }
 
 public partial class StandbyStatus
@@ -36,5 +48,5 @@ public partial class StandbyStatus
     /// <summary>A value that changes with everything that a user acts on, but not with each report.</summary>
     public string Summary => string.Join(
         ' ', State.Phase, State.Attempt, State.FrozenBy, State.MaySourceBeFrozen, State.Stall is null, State.HasSourceAt(NowUnixMs),
-        HasAgent, State.Report?.Problem.Length > 0, State.Report?.IsCompared, State.Report?.HasOldPasswords);
+        HasAgent, State.IsUnwatched, State.Report?.Problem.Length > 0, State.Report?.IsCompared, State.Report?.HasOldPasswords);
 }

@@ -38,7 +38,7 @@ internal static class StandbyImport
             ContactUnixMs = now,
             CurrentUnixMs = now,
             SourceClusterId = source.ClusterId,
-            Report = new() { UsersVersion = source.UsersVersion, IsEtcd = source.IsEtcd },
+            Report = new() { UsersVersion = source.UsersVersion, IsEtcd = source.IsEtcd, Comparison = new() },
         });
         while (await requests.TryTakeAsync(Part.Changes, cancellationToken) is { } request)
             RpcErrors.ThrowIfError(state.Follow(request.Changes, new(options.Memory.WriteBytes)));
