@@ -8,13 +8,37 @@ namespace Raft.Client;
 /// <summary>The meaning of a member's errors. etcd's API gives many of them the same code, so only their texts differ.</summary>
 public static class CallErrors
 {
+    private static readonly string[] MemberProblems =
+        ["context deadline exceeded", "context canceled", "request timed out", "raft proposal dropped", "not a primary lessor", "stopped"];
+
     /// <summary>Whether a later attempt can succeed. A write may have taken effect all the same.</summary>
     public static bool IsTemporary(this RpcException error) => error.IsMemberDown() || error.IsBusy() || error.IsLoggedOut();
 
     /// <summary>Whether another member may serve the request.</summary>
-    public static bool IsMemberDown(this RpcException error) =>
-        error.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal or StatusCode.DataLoss
-        || error.Says("rpc not supported for learner"); // FailedPrecondition since etcd 3.6
+    public static bool IsMemberDown(this RpcException error) => error.StatusCode switch
+    {
+        StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal or StatusCode.DataLoss => true,
+        // A member that stops cancels its calls, which differs from a cancellation by the caller only in its text.
+        StatusCode.Cancelled => error.Says("context canceled") || error.Says("etcdserver:"),
+        // etcd has no code for some of its own timeouts.
+        StatusCode.Unknown => MemberProblems.Any(error.Says),
+        // A learner has used this code since etcd 3.6, and a former leader uses it for leases.
+        StatusCode.FailedPrecondition => error.Says("rpc not supported for learner") || error.Says("etcdserver: not leader"),
+        _ => false,
+    };
+
+    /// <summary>Whether nothing has come back, so that the member may be running behind a broken network.</summary>
+    public static bool IsSilence(this RpcException error) =>
+        error.StatusCode == StatusCode.DeadlineExceeded || error.Status.DebugException?.GetBaseException() is TimeoutException
+            or OperationCanceledException or SocketException
+        {
+            SocketErrorCode: not (SocketError.ConnectionRefused or SocketError.ConnectionReset or SocketError.Shutdown),
+        };
+
+    /// <summary>Whether the caller has no valid login, or lacks a permission.</summary>
+    public static bool IsDenied(this RpcException error) =>
+        error.StatusCode is StatusCode.PermissionDenied or StatusCode.Unauthenticated
+        || error.Says("authentication failed") || error.Says("etcdserver: user name is empty");
 
     /// <summary>Whether the member has refused the request because of other requests.</summary>
     public static bool IsBusy(this RpcException error) =>
@@ -31,6 +55,10 @@ public static class CallErrors
     /// <summary>Whether a write would succeed in smaller parts.</summary>
     public static bool IsTooLarge(this RpcException error) =>
         error.StatusCode == StatusCode.ResourceExhausted && error.Says("smaller ranges");
+
+    /// <summary>Whether a response exceeds <see cref="MemberChannel.ResponseBytesMax"/>.</summary>
+    public static bool IsResponseTooLarge(this RpcException error) =>
+        error.StatusCode == StatusCode.ResourceExhausted && error.Says("Received message exceeds");
 
     /// <summary>Whether the store, a quota or the volumes are full.</summary>
     public static bool IsNoSpace(this RpcException error) => error.Says("database space exceeded");

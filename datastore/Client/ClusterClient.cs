@@ -15,6 +15,9 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
+    /// <summary>How long a race waits for the current member before it asks the others.</summary>
+    private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
+
     private readonly GrpcChannel[] _channels = [.. members.Select(static member => member.Open())];
     private int _current;
 
@@ -26,7 +29,8 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
     /// <summary>The member that gets the next call.</summary>
     public MemberChannel CurrentMember => members[Volatile.Read(ref _current)];
 
-    private CallInvoker Current => _channels[Volatile.Read(ref _current)].CreateCallInvoker();
+    /// <summary>Calls that member. Their failures have no effect on later calls.</summary>
+    public CallInvoker Current => _channels[Volatile.Read(ref _current)].CreateCallInvoker();
 
     /// <summary>Sends a request that is safe to repeat to one member after the other, until one of them answers.</summary>
     public async Task<T> CallAsync<T>(Func<CallInvoker, AsyncUnaryCall<T>> call)
@@ -42,6 +46,44 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
                 // The failed call has prepared the next one.
             }
         }
+    }
+
+    /// <summary>
+    /// Sends a small read to the current member and, unless that one answers quickly, to all others. The first to answer gets the later
+    /// calls. So no number of sick members hides a working one.
+    /// </summary>
+    /// <param name="readAsync">Its calls need a deadline, because the slower ones are left running.</param>
+    public async Task<T> RaceAsync<T>(Func<CallInvoker, Task<T>> readAsync)
+    {
+        var first = Volatile.Read(ref _current);
+        List<Task<T>> reads = [ReadAsync(first, readAsync)];
+        await ((Task)reads[0]).WaitAsync(HeadStart).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (HasAnswer(reads[0]))
+            return await reads[0];
+
+        reads.AddRange(Enumerable.Range(1, members.Count - 1).Select(step => ReadAsync((first + step) % members.Count, readAsync)));
+        await foreach (var read in Task.WhenEach(reads))
+        {
+            if (!HasAnswer(read))
+                continue;
+            Volatile.Write(ref _current, (first + reads.IndexOf(read)) % members.Count);
+            return await read;
+        }
+
+        return await reads[0];
+
+        static bool HasAnswer(Task read) =>
+            read.IsCompleted && !(read.Exception?.InnerException is RpcException error && error.IsMemberDown());
+    }
+
+    /// <summary>Prepares the later calls after a failure: they go to the next member, or log in again.</summary>
+    public void NoteFailure(MemberChannel member, RpcException error)
+    {
+        var index = Volatile.Read(ref _current);
+        if (error.IsLoggedOut())
+            member.Login?.Forget();
+        else if (error.IsMemberDown() && ReferenceEquals(member, members[index]))
+            Interlocked.CompareExchange(ref _current, (index + 1) % members.Count, index);
     }
 
     /// <summary>Sends a request that is not safe to repeat. A read finds an available member first.</summary>
@@ -83,10 +125,27 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
         }
         catch (RpcException error)
         {
-            if (error.IsMemberDown())
-                Interlocked.CompareExchange(ref _current, (index + 1) % members.Count, index);
-            else if (error.IsLoggedOut())
-                members[index].Login?.Forget();
+            NoteFailure(members[index], error);
+            throw;
+        }
+    }
+
+    private async Task<T> ReadAsync<T>(int index, Func<CallInvoker, Task<T>> readAsync)
+    {
+        var channel = _channels[index];
+        try
+        {
+            return await readAsync(channel.CreateCallInvoker());
+        }
+        catch (RpcException error) when (error.IsLoggedOut() && members[index].Login is { } login)
+        {
+            login.Forget();
+            return await readAsync(channel.CreateCallInvoker());
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.DeadlineExceeded)
+        {
+            // A firewall may have dropped the connection. Its other calls can still complete, and it closes once it is idle.
+            Interlocked.CompareExchange(ref _channels[index], members[index].Open(), channel);
             throw;
         }
     }

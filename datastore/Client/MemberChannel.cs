@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net;
 using System.Net.Security;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -31,34 +32,49 @@ public sealed record MemberChannel(Uri Url)
     /// <summary>Creates a channel, which connects on its first call.</summary>
     public GrpcChannel Open()
     {
-        var handler = new SocketsHttpHandler
+        var options = new GrpcChannelOptions
         {
-            ConnectCallback = (_, token) => ConnectAsync(token),
-            ConnectTimeout = ConnectTimeout,
-            // An operator can have 1,000 clusters, each of which it queries only every few minutes.
-            PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
-            // Snapshots and hashes have no deadline, or a distant one, so only pings detect a failed machine.
-            KeepAlivePingDelay = TimeSpan.FromSeconds(10),
-            KeepAlivePingTimeout = TimeSpan.FromSeconds(20),
-            KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-            InitialHttp2StreamWindowSize = 4 * 1024 * 1024,
-            UseProxy = false,
-            UseCookies = false,
+            HttpHandler = CreateHandler(),
+            DisposeHttpClient = true,
+            MaxReceiveMessageSize = ResponseBytesMax,
         };
-        var options = new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = ResponseBytesMax };
         GrpcChannel? channel = null;
         if (Login is { } login)
         {
             options.UnsafeUseInsecureChannelCallCredentials = true; // the user has chosen the scheme
             options.Credentials = ChannelCredentials.Create(
                 Url.Scheme == Uri.UriSchemeHttps ? ChannelCredentials.SecureSsl : ChannelCredentials.Insecure,
-                CallCredentials.FromInterceptor((call, headers) => call.MethodName == nameof(Protocol.Etcd.Auth.AuthClient.Authenticate)
-                    ? Task.CompletedTask
-                    : login.AddTokenAsync(headers, new(channel!), call.CancellationToken)));
+                CallCredentials.FromInterceptor(login.CreateInterceptor(() => new(channel!))));
         }
 
         return channel = GrpcChannel.ForAddress(Url, options);
     }
+
+    /// <summary>Creates a client for the port's other routes, such as <c>/metrics</c>.</summary>
+    public HttpClient OpenHttp()
+    {
+        var handler = CreateHandler();
+        (handler.AutomaticDecompression, handler.AllowAutoRedirect) = (DecompressionMethods.GZip, false);
+
+        // Without TLS, etcd takes all of HTTP/2 for gRPC.
+        var version = Url.Scheme == Uri.UriSchemeHttps ? HttpVersion.Version20 : HttpVersion.Version11;
+        return new(handler) { BaseAddress = Url, DefaultRequestVersion = version };
+    }
+
+    private SocketsHttpHandler CreateHandler() => new()
+    {
+        ConnectCallback = (_, token) => ConnectAsync(token),
+        ConnectTimeout = ConnectTimeout,
+        // An operator can have 1,000 clusters, each of which it queries only every few minutes.
+        PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
+        // Snapshots and hashes have no deadline, or a distant one, so only pings detect a failed machine.
+        KeepAlivePingDelay = TimeSpan.FromSeconds(10),
+        KeepAlivePingTimeout = TimeSpan.FromSeconds(20),
+        KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
+        InitialHttp2StreamWindowSize = 4 * 1024 * 1024,
+        UseProxy = false,
+        UseCookies = false,
+    };
 
     private async ValueTask<Stream> ConnectAsync(CancellationToken cancellation)
     {

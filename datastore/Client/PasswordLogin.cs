@@ -5,40 +5,86 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Client;
 
-/// <summary>The token of one user, for any member of a cluster. Thread-safe; concurrent calls may log in more than once.</summary>
-/// <param name="readCredentials">Called for each login, so that a changed password takes effect without a restart.</param>
-public sealed class PasswordLogin(Func<(string User, string Password)> readCredentials)
+/// <summary>The token of a user, for any member of a cluster. Thread-safe.</summary>
+/// <param name="candidates">
+/// The credentials, and any that are tried if the cluster rejects them. They are read for each login, so that a changed password takes
+/// effect without a restart.
+/// </param>
+public sealed class PasswordLogin(params Func<(string User, string Password)>[] candidates)
 {
     /// <summary>Work can outlast a token, which expires after five minutes by default.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
 
+    /// <summary>From this age on, a token is replaced while it is still in use, so that a slow login delays no call.</summary>
+    private static readonly TimeSpan RenewalAge = TimeSpan.FromSeconds(45);
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private volatile Token? _token;
+    private volatile int _current;
 
-    /// <summary>Logs in if necessary. As with etcdctl, a user does no harm while authentication is off.</summary>
-    public async Task AddTokenAsync(Metadata headers, Auth.AuthClient member, CancellationToken cancellation)
-    {
-        if (_token is not { } token || TimeProvider.System.GetElapsedTime(token.IssuedAt) > Lifetime)
-        {
-            var (user, password) = readCredentials();
-            try
-            {
-                var login = await member.AuthenticateAsync(
-                    new() { Name = user, Password = password }, deadline: DateTime.UtcNow + Timeout, cancellationToken: cancellation);
-                _token = token = new(login.Token, TimeProvider.System.GetTimestamp());
-            }
-            catch (RpcException error) when (error.IsAuthenticationOff())
-            {
-                return;
-            }
-        }
-
-        headers.Add("token", token.Text);
-    }
+    /// <summary>The credentials that the next login tries first.</summary>
+    public (string User, string Password) Credentials => candidates[_current]();
 
     /// <summary>Makes the next call log in again. A member forgets its tokens when it restarts.</summary>
     public void Forget() => _token = null;
+
+    /// <summary>Makes the next call log in with the last of the candidates.</summary>
+    public void SwitchToLast() => (_current, _token) = (candidates.Length - 1, null);
+
+    /// <summary>Logs in for a call on a connection that does not do so by itself.</summary>
+    public async Task AddTokenAsync(Metadata headers, Auth.AuthClient member, CancellationToken cancellation)
+    {
+        if (await LogInAsync(member).WaitAsync(cancellation) is { } token)
+            headers.Add("token", token.Text);
+    }
+
+    /// <summary>Adds the token to the calls to one member. As with etcdctl, a user does no harm while authentication is off.</summary>
+    /// <remarks>These calls share one login, which outlasts their deadlines. Otherwise, a slow login would never complete.</remarks>
+    internal AsyncAuthInterceptor CreateInterceptor(Func<Auth.AuthClient> member)
+    {
+        var (turn, login) = (new Lock(), Task.FromResult<Token?>(null));
+        return async (call, headers) =>
+        {
+            if (call.MethodName == nameof(Auth.AuthClient.Authenticate))
+                return;
+
+            var token = _token;
+            var age = token is null ? TimeSpan.MaxValue : TimeProvider.System.GetElapsedTime(token.IssuedAt);
+            if (age > RenewalAge)
+            {
+                Task<Token?> shared;
+                lock (turn)
+                    shared = login = login.IsCompleted ? LogInAsync(member()) : login;
+                token = age > Lifetime ? await shared.WaitAsync(call.CancellationToken) : token;
+            }
+
+            if (token is not null)
+                headers.Add("token", token.Text);
+        };
+    }
+
+    private async Task<Token?> LogInAsync(Auth.AuthClient member)
+    {
+        for (var (index, attempt) = (_current, 1); ; (index, attempt) = ((index + 1) % candidates.Length, attempt + 1))
+        {
+            var (user, password) = candidates[index]();
+            try
+            {
+                var login = await member.AuthenticateAsync(new() { Name = user, Password = password }, deadline: DateTime.UtcNow + Timeout);
+                _current = index;
+                return _token = new(login.Token, TimeProvider.System.GetTimestamp());
+            }
+            catch (RpcException error) when (error.IsAuthenticationOff())
+            {
+                return _token = null;
+            }
+            catch (RpcException error) when (error.IsDenied() && attempt < candidates.Length)
+            {
+                // The next candidate may have the current password.
+            }
+        }
+    }
 
     private sealed record Token(string Text, long IssuedAt);
 }

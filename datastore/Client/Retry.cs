@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Core;
+
+namespace Raft.Client;
+
+/// <summary>Repeats an operation after a failure, with a delay that doubles. The operation must be safe to repeat.</summary>
+public sealed record Retry
+{
+    private static readonly TimeSpan DelayMin = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>For how long after the first failure the operation is repeated.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.MaxValue;
+
+    public TimeSpan DelayMax { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Selects the failures after which another attempt can succeed.</summary>
+    public Func<Exception, bool> Applies { get; init; } = IsTemporary;
+
+    /// <summary>Receives each failure that is followed by another attempt.</summary>
+    public Action<Exception>? OnFailure { get; init; }
+
+    public static bool IsTemporary(Exception error) => error is RpcException failed && failed.IsTemporary();
+
+    public async Task<T> RunAsync<T>(Func<Task<T>> attempt, CancellationToken stop)
+    {
+        var (time, delay) = (TimeProvider.System, DelayMin);
+        long? failingSince = null;
+        while (true)
+        {
+            var started = time.GetTimestamp();
+            try
+            {
+                return await attempt();
+            }
+            catch (Exception error) when (!stop.IsCancellationRequested && Applies(error)
+                && time.GetElapsedTime(failingSince ??= time.GetTimestamp()) < Patience)
+            {
+                OnFailure?.Invoke(error);
+            }
+
+            // An attempt that has lasted for long has either made progress, or waited already.
+            delay = time.GetElapsedTime(started) > DelayMax ? DelayMin : delay;
+            await Task.Delay(delay, stop);
+            delay = 2 * delay < DelayMax ? 2 * delay : DelayMax;
+        }
+    }
+
+    public Task RunAsync(Func<Task> attempt, CancellationToken stop) => RunAsync(
+        async () =>
+        {
+            await attempt();
+            return true;
+        },
+        stop);
+}
