@@ -7,6 +7,8 @@ using Raft.AgentApi;
 using Raft.Client;
 using Raft.Client.Commands;
 using Raft.Client.Connections;
+using Raft.Protocol.V1;
+using Command = System.CommandLine.Command;
 
 namespace Raft.Agent.Commands;
 
@@ -23,7 +25,7 @@ internal static class FollowCommand
     private static readonly ConnectionOptions Peers =
         new("peer-", Variables, ("urls", "Comma-separated peer URLs of all members of the standby. Only the import needs them."));
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(5);
 
     public static Command Create()
     {
@@ -42,43 +44,78 @@ internal static class FollowCommand
         // The standby has the users of its source.
         var standby = call.Connection with { User = call.Connection.User ?? source.User };
         var task = new FollowTask(CommandContext.ToAccess(source), CommandContext.ToAccess(standby));
-        var join = new MemberJoin(peers.HasEndpoints ? CommandContext.ToAccess(peers) : new([]), task.Standby, call.Output);
+        var peerPorts = peers.HasEndpoints ? CommandContext.ToAccess(peers) : new([]);
         if (!peers.HasEndpoints)
             call.Output.Say("Without --peer-urls, nothing is imported, so the members must already be a standby.");
-        await using var importer = peers.HasEndpoints && await join.AreAllEmptyAsync(call.Stop)
-            ? await ImportAsync(call, task, peers, standby)
-            : null;
 
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.Stop);
-        var preparing = Task.WhenAll(importer?.HandOverAsync(ended.Token) ?? Task.CompletedTask, join.RunAsync(ended.Token));
-        try
+        var members = await MemberJoin.ReadIdentitiesAsync(peerPorts, call.Stop);
+        List<ulong> clusters = [.. members.Select(static member => member.ClusterId).Where(static id => id != 0)];
+        if (!peers.HasEndpoints || clusters.Count > 0)
         {
-            var status = await SourceFollower.RunAsync(task, call.Output, ended.Token);
-            call.Print(PromoteCommand.ToJson(status), "The cluster has been promoted, so there is nothing to follow.");
-        }
-        catch (Exception) when (call.Stop.IsCancellationRequested)
-        {
-            // The standby keeps its position.
-        }
-        finally
-        {
-            await ended.CancelAsync();
-            await preparing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await using var link = new StandbyLink(task, call.Output);
+            return await FollowAsync(call, link, peerPorts, clusters);
         }
 
-        return 0;
-    }
-
-    private static async Task<Importer> ImportAsync(CommandContext call, FollowTask follow, ConnectionFlags peers, ConnectionFlags standby)
-    {
-        var first = CommandContext.ToAccess(peers with { Urls = [peers.Urls[0]] });
-        var task = new ImportTask(follow, first, MemberJoin.CreateId(), MemberJoin.CreateId(), call.GetScratchParent())
+        var first = peerPorts with { Endpoints = [peerPorts.Endpoints[0]] };
+        var import = new ImportTask(task, first, MemberJoin.CreateId(), MemberJoin.CreateId(), call.GetScratchParent())
         {
             RootUser = standby is { User: null } && standby.Certificates.Read().ClientCertificateContext is { } own
                 ? CommonName.Of(own.TargetCertificate)
                 : null,
         };
-        for (var hasBegun = false; ; await Task.Delay(RetryDelay, call.Stop))
+        await AccessCheck.RunAsync(import, members[0], call.Output, call.Stop);
+        await using var importer = await ImportAsync(call, import);
+        return await FollowAsync(call, importer.Link, peerPorts, [import.ClusterId]);
+    }
+
+    /// <param name="clusters">The clusters that the members at the peer ports belong to. Empty if those were not given.</param>
+    private static async Task<int> FollowAsync(CommandContext call, StandbyLink link, MemberAccess peerPorts, List<ulong> clusters)
+    {
+        try
+        {
+            var status = await AwaitStandbyAsync(link, call.Stop);
+            if (status.Header.ClusterId is var id && clusters.Count > 0 && !clusters.Contains(id))
+                throw MemberJoin.OtherCluster(id);
+
+            var (follower, join) = (new SourceFollower(link, status, call.Output), new MemberJoin(peerPorts, link.Standby, call.Output));
+            await Together.RunAsync(async ended => status = await follower.RunAsync(ended), [ended => join.RunAsync(id, ended)], call.Stop);
+            call.Print(StandbyText.ToJson(status), "The cluster has been promoted, so there is nothing to follow.");
+        }
+        catch (Exception) when (call.Stop.IsCancellationRequested)
+        {
+            // The standby keeps its position.
+        }
+
+        return 0;
+    }
+
+    private static async Task<StandbyStatus> AwaitStandbyAsync(StandbyLink link, CancellationToken stop)
+    {
+        try
+        {
+            return await SourceFollower.AwaitStandbyAsync(link, stop);
+        }
+        catch (RpcException error) when (error.IsDenied())
+        {
+            throw new AgentException(
+                AgentFailureReason.MemberRejected,
+                $"The standby rejects the agent: {error.Status.Detail}. If the password has changed in the source, give the former one "
+                + "with --user, and the new one with --source-user. The agent then changes it in the standby.");
+        }
+    }
+
+    private static Task<Importer> ImportAsync(CommandContext call, ImportTask task)
+    {
+        var hasBegun = false;
+        var retry = new Retry
+        {
+            Applies = error => hasBegun && (Retry.IsTemporary(error) || error.ToFailure().Reason == AgentFailureReason.SourceUnusable),
+            DelayMax = RetryDelayMax,
+            OnFailure = error => call.Output.Say($"warning: starting the import again. {error.ToFailure().Message}"),
+        };
+        return retry.RunAsync(AttemptAsync, call.Stop);
+
+        async Task<Importer> AttemptAsync()
         {
             RestoreProgress? sent = null;
             var importer = new Importer(task, status => sent = status.Restore, call.Output);
@@ -88,15 +125,11 @@ internal static class FollowCommand
                     importer.RunAsync(call.Stop), () => $"importing: {TenantTables.Bytes(sent?.Bytes ?? 0)}");
                 return importer;
             }
-            catch (Exception error)
+            catch
             {
                 hasBegun |= importer.HasBegun;
                 await importer.DisposeAsync();
-                var isTemporary = (error as RpcException)?.IsTemporary() == true
-                    || error.ToFailure().Reason == AgentFailureReason.SourceUnusable;
-                if (!hasBegun || !isTemporary || call.Stop.IsCancellationRequested)
-                    throw;
-                call.Output.Say($"warning: starting the import again. {error.ToFailure().Message}");
+                throw;
             }
         }
     }

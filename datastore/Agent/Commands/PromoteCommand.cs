@@ -8,8 +8,10 @@ using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
 using Raft.Client.Commands;
+using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using static Raft.Agent.Commands.StandbyText;
 using static Raft.Protocol.V1.StandbyState.Types;
 using Command = System.CommandLine.Command;
 
@@ -18,15 +20,12 @@ namespace Raft.Agent.Commands;
 /// <summary>Records the user's decisions in the standby, and waits for the agent that follows. It is safe to repeat.</summary>
 internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby)
 {
-    private const string ReleaseByHand =
-        "To release the source by hand, run 'etcdctl alarm disarm' on etcd, or 'raft-agent promote --force' on a source with this server.";
-
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show the state and the lag." };
     private static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not ask for a confirmation." };
     private static readonly Option<bool> Stopped = new("--source-stopped") { Description = "Confirm that the frozen etcd has stopped." };
     private static readonly Option<bool> Cancel = new("--cancel") { Description = "Abandon the promotion, and release the source." };
     private static readonly Option<bool> Force = new("--force") { Description = "Promote without the source. This can lose writes." };
-    private static readonly Option<string> Timeout = new("--timeout") { Description = "The longest freeze of the source. Default: 2m." };
+    private static readonly Option<string> Timeout = new("--timeout") { Description = "The longest freeze before the stop. Default: 2m." };
 
     private static readonly Option<string> StopCommand =
         new("--stop-command") { Description = "A shell command that stops all members of the frozen etcd, and waits for that." };
@@ -39,22 +38,14 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
     /// <summary>How long the standby or its agent may be silent, for example during a restart.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
+    private static readonly Retry Retry = new() { Patience = Patience, DelayMax = 4 * PollInterval };
+
     private bool _mayBeFrozen = call.Get(Stopped) || call.Get(Cancel);
+    private string? _shownProblem;
 
     public static Command Create() => new("promote", "Make a standby serve in place of its source. 'raft-agent follow' must be running.")
     {
         StopCommand, Stopped, Cancel, Force, OldPasswords, Timeout, DryRun, Yes,
-    };
-
-    public static object ToJson(StandbyStatus status) => new
-    {
-        Phase = status.State.Stall is not null ? "Stalled" : status.State.IsFrozen ? "Frozen" : $"{status.State.Phase}",
-        status.Header.Revision,
-        status.State.Report?.SourceRevision,
-        LagSeconds = status.State.IsStandby ? status.LagMs / 1000.0 : (double?)null,
-        Compared = status.State.Report?.IsCompared,
-        OldPasswords = status.State.Report?.HasOldPasswords,
-        Problem = status.State.Stall ?? (status.State is { IsStandby: true, Report.Problem: [_, ..] problem } ? problem : null),
     };
 
     public static async Task<int> RunAsync(CommandContext call)
@@ -73,7 +64,9 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
         }
         catch (Exception) when (call.Stop.IsCancellationRequested && command._mayBeFrozen)
         {
-            call.Output.Say("The source may still be frozen. Repeat the command to continue, or add --cancel to release the source.");
+            call.Output.Say(
+                "The source may still be frozen, and the standby may not serve. Repeat the command to continue, or use --cancel to release "
+                + "the source.");
             throw;
         }
         catch (RpcException error) when (error.IsTemporary() && command._mayBeFrozen)
@@ -85,29 +78,11 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.FailedPrecondition)
         {
-            throw Failure($"Nothing was changed: {error.Status.Detail}");
+            throw Failure($"The standby has refused the request: {error.Status.Detail}. {Describe(await standby.ReadAsync(call.Stop))}");
         }
     }
 
     private static AgentException Failure(string message) => new(AgentFailureReason.PromotionFailed, message);
-
-    private static string Describe(StandbyStatus status) => status.State switch
-    {
-        { IsFrozen: true } => "The cluster is frozen for the promotion of its standby.",
-        { Phase: Phase.None } => "The cluster is not a standby.",
-        { Phase: Phase.Promoted, WasForced: true } => "The cluster has been promoted by force. Its source must stay off.",
-        { Phase: Phase.Promoted } state => $"The cluster has been promoted at revision {state.PromotedRevision}. Its source stays frozen.",
-        { Phase: Phase.Drained, Report.IsEtcd: true } =>
-            "etcd is frozen, and the standby has all its writes, but does not serve yet. Stop all members of etcd, and then run "
-            + "'raft-agent promote --source-stopped'. To give up, use --cancel.",
-        var state => $"The standby is at revision {status.Header.Revision}, and has all writes older than {status.LagMs / 1000.0:0.0} s."
-            + (state.Stall is { } stall ? $" It is stalled: {stall}."
-                : !status.HasAgent ? " 'raft-agent follow' is not running."
-                : state.Report.Problem is [_, ..] problem ? $" The agent reports: {problem}."
-                : state.Report.IsCompared ? "" : " The comparison of all keys has not finished.")
-            + (state.Report.HasOldPasswords ? " Users have changed in the source, so passwords may differ." : "")
-            + (state.IsPromoting ? $" A promotion is in the phase {state.Phase}." : ""),
-    };
 
     private async Task<int> RunAsync(TimeSpan timeout)
     {
@@ -120,9 +95,9 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
             { IsFrozen: true } or { Phase: Phase.None } => throw Failure($"{Describe(status)} --endpoints must name the standby."),
             { Phase: Phase.Promoted } => call.Get(Cancel) ? throw Failure($"{Describe(status)} That is final.") : status,
             _ when call.Get(Cancel) => await GiveUpAsync(status, "a user has canceled it"),
-            { Phase: < Phase.Drained } when call.Get(Stopped) => throw Failure(
-                $"The source is not frozen{(status.State.AbandonedBecause is [_, ..] why ? $"; the promotion was abandoned: {why}" : "")}. "
-                + "If you have stopped etcd, start it again. Then promote without --source-stopped."),
+            { Phase: < Phase.Drained } state when call.Get(Stopped) => throw Failure(
+                (state.IsPromoting ? Describe(status) : state.Attempt > 0 ? DescribeAbandonment(status) : DescribeSource(status))
+                + " If you have stopped etcd, start it again. Then promote without --source-stopped."),
             _ => await PromoteAsync(status, timeout),
         };
         if (result is null)
@@ -143,17 +118,19 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
 
     private async Task<StandbyStatus?> ForceAsync(StandbyStatus status)
     {
-        if (status.State.HasSourceAt(status.NowUnixMs))
-            throw Failure("The source has responded within the last 10 s. Stop it and wait, or promote without --force.");
+        RequireSilentSource(status);
+        if (!await ConfirmAsync(DescribeForce(status), "Continue?"))
+            return null;
 
-        var loss = status.State.IsFrozen
-            ? "This releases a frozen source. If its standby has been promoted, that cluster's writes are lost, and it must stay off."
-            : $"The standby has revision {status.Header.Revision}; the source was last seen at {status.State.Report.SourceRevision}. "
-                + $"Its writes since {TimeArguments.Format(status.State.CurrentUnixMs)} may be lost. The source must stay off for good."
-                + (status.HasAgent ? "" : " 'raft-agent follow' is not running, so nothing has checked that it is off.");
-        return await ConfirmAsync($"{loss} The revision is raised, so that clients reload. Restart those that hold locks.", "Continue?")
-            ? await standby.ChangeAsync(status, new() { ForceAtRevision = status.Header.Revision }, call.Stop)
-            : null;
+        // The source may have returned during the question. Members of release 0.5.0 do not check that for a stalled standby.
+        RequireSilentSource(await standby.ReadAsync(call.Stop));
+        return await standby.ChangeAsync(status, new() { ForceAtRevision = status.Header.Revision }, call.Stop);
+
+        static void RequireSilentSource(StandbyStatus status)
+        {
+            if (status.State.HasSourceAt(status.NowUnixMs))
+                throw Failure(DescribeRefusedForce(status));
+        }
     }
 
     private async Task<StandbyStatus?> PromoteAsync(StandbyStatus status, TimeSpan timeout)
@@ -161,7 +138,7 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
         if (!status.State.IsPromoting)
         {
             if (status.State.Stall is not null)
-                throw Failure($"{Describe(status)} Remove the cause, or promote with --force.");
+                throw Failure($"{Describe(status)} Remove the cause. Only if the source is off for good, use --force.");
             status = await WaitAsync(static current => current.HasAgent);
             await RequireHealthyMembersAsync();
             if (!await ConfirmAsync($"{Describe(status)}\nThe source will reject all writes from now on.", "Freeze it?"))
@@ -178,26 +155,27 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
             status = await standby.ChangeAsync(status, new() { Phase = request }, call.Stop);
         }
 
+        var isResumed = status.State.Phase >= Phase.Drained;
         try
         {
-            status = await AwaitPhaseAsync(status, Phase.Drained);
+            status = await AwaitAsync(status, static current => current.State.Phase >= Phase.Drained);
         }
-        catch (Exception) when (call.Stop.IsCancellationRequested)
+        catch (Exception) when (call.Stop.IsCancellationRequested && !isResumed)
         {
             await standby.AbandonAsync(status, "the command was interrupted", CancellationToken.None);
             throw;
         }
 
-        if (status.State is { Phase: Phase.Drained, Report.IsEtcd: true })
+        if (status.State is { IsStandby: true, Report.IsEtcd: true })
         {
             if (call.Get(StopCommand) is { } command)
-                await StopSourceAsync(status, command);
-            else if (!call.Get(Stopped))
+                await StopSourceAsync(isResumed ? await AwaitCheckAsync(status) : status, command);
+            else if (!call.Get(Stopped) && status.State.Phase == Phase.Drained)
                 return status;
-            await standby.EnterAsync(status, Phase.Confirmed, call.Stop);
+            await ConfirmStopAsync(status);
         }
 
-        return await AwaitPhaseAsync(status, Phase.Promoted);
+        return await AwaitPromotionAsync(status);
     }
 
     private async Task RequireHealthyMembersAsync()
@@ -221,20 +199,75 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
         }
     }
 
-    private async Task StopSourceAsync(StandbyStatus status, string command)
+    /// <summary>An agent that has been restarted must check etcd before that is stopped. Only a new report shows whether it has.</summary>
+    private async Task<StandbyStatus> AwaitCheckAsync(StandbyStatus attempt)
     {
+        var status = await AwaitAsync(attempt, current => !current.State.IsStandby || IsLate(attempt, current)
+            || (current.State.ReportUnixMs > attempt.NowUnixMs && !current.State.IsUnwatched));
+        return status.State.IsUnwatched || (status.State.IsStandby && !status.HasAgent) ? throw Failure(Describe(status)) : status;
+    }
+
+    /// <summary>From here on, only the user or a change in etcd ends the attempt. A failed command may have stopped some members.</summary>
+    private async Task StopSourceAsync(StandbyStatus attempt, string command)
+    {
+        if (!attempt.State.IsStandby)
+            return;
+        if (attempt.ClusterVersion >= ClusterVersion.StandbyProgress)
+            await ChangeAsync(attempt, new() { BeginStop = attempt.State.Attempt });
+        else
+            call.Output.Say($"warning: below cluster version {ClusterVersion.StandbyProgress}, the timeout also applies to the stop");
         call.Output.Say("etcd is frozen; stopping it");
 
         // Standard output is reserved for the result.
         using var process = Process.Start("/bin/sh", ["-c", $"exec >&2\n{command}"]);
-        await process.WaitForExitAsync(call.Stop);
-        if (process.ExitCode == 0)
-            return;
+        try
+        {
+            var status = await AwaitAsync(attempt, current => HasEnded(current) || StandbyCluster.GetTimeLeft(current) == TimeSpan.Zero);
+            if (!HasEnded(status))
+                call.Output.Say($"warning: the stop command is still running, and no cluster accepts writes. {Describe(status)}");
+            status = await AwaitAsync(attempt, HasEnded);
+            if (status.State.IsStandby && process.ExitCode != 0)
+                throw Failure($"The stop command has exited with {process.ExitCode}. {Describe(status)}");
+        }
+        catch (Exception error) when (error is not RpcException)
+        {
+            // It must not go on to stop a source that is being released.
+            process.Kill(entireProcessTree: true);
+            throw;
+        }
 
-        await standby.AbandonAsync(status, "the stop command has failed", call.Stop);
-        throw Failure(
-            $"The stop command has exited with {process.ExitCode}, so the promotion was abandoned. The agent releases etcd once it runs.");
+        bool HasEnded(StandbyStatus status) => process.HasExited || !status.State.IsStandby;
     }
+
+    private Task ConfirmStopAsync(StandbyStatus attempt) =>
+        ChangeAsync(attempt, new() { Phase = new() { Attempt = attempt.State.Attempt, Phase = Phase.Confirmed } });
+
+    /// <summary>Changes an attempt, which may have been completed or abandoned meanwhile.</summary>
+    private async Task ChangeAsync(StandbyStatus attempt, StandbyChange change)
+    {
+        try
+        {
+            await Retry.RunAsync(() => standby.ChangeAsync(attempt, change, call.Stop), call.Stop);
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.FailedPrecondition)
+        {
+            if ((await AwaitAsync(attempt, static _ => true)).State.IsStandby)
+                throw;
+        }
+    }
+
+    /// <summary>Only this command gives up after the timeout. The attempt remains.</summary>
+    private async Task<StandbyStatus> AwaitPromotionAsync(StandbyStatus attempt)
+    {
+        var first = await AwaitAsync(attempt, static _ => true);
+        var status = await AwaitAsync(attempt, current => !current.State.IsStandby
+            || (IsLate(first, current) && (current.State.IsUnwatched || StandbyCluster.GetTimeLeft(current) == TimeSpan.Zero)));
+        return status.State.IsStandby ? throw Failure(Describe(status)) : status;
+    }
+
+    /// <summary>Whether a running agent has had enough time to act since an earlier status.</summary>
+    private static bool IsLate(StandbyStatus earlier, StandbyStatus current) =>
+        current.NowUnixMs - earlier.NowUnixMs > StandbyState.SilenceMs;
 
     private async Task<StandbyStatus> GiveUpAsync(StandbyStatus status, string reason)
     {
@@ -244,40 +277,33 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
         return !status.State.MaySourceBeFrozen
             ? status
             : throw Failure(
-                "The promotion has been abandoned, but the source may still be frozen. 'raft-agent follow' releases it once both are "
-                + $"running. {ReleaseByHand}");
+                $"{DescribeAbandonment(status)}{(status.HasAgent ? "" : " Start 'raft-agent follow' too.")} {ReleaseByHand}");
     }
 
-    private async Task<StandbyStatus> AwaitPhaseAsync(StandbyStatus attempt, Phase phase)
+    /// <summary>Waits for a state of an attempt, and fails if that has been abandoned.</summary>
+    private async Task<StandbyStatus> AwaitAsync(StandbyStatus attempt, Func<StandbyStatus, bool> isDone)
     {
-        var status = await WaitAsync(current => current.State.Attempt != attempt.State.Attempt || current.State.Phase >= phase
-            || current.State.Phase == Phase.Following);
-        return status.State.Attempt == attempt.State.Attempt && status.State.Phase >= phase
-            ? status
-            : throw Failure(
-                $"The promotion was abandoned: {status.State.AbandonedBecause}."
-                + (status.State.MaySourceBeFrozen ? " The agent releases the source." : " The source is not frozen."));
+        var status = await WaitAsync(current => IsAbandoned(current) || isDone(current));
+        return IsAbandoned(status) ? throw Failure(DescribeAbandonment(status)) : status;
+
+        bool IsAbandoned(StandbyStatus current) => current.State.Attempt != attempt.State.Attempt || current.State.Phase == Phase.Following;
     }
 
     private async Task<StandbyStatus> WaitAsync(Func<StandbyStatus, bool> isDone)
     {
-        for (var (heard, agentHeard) = (Stopwatch.StartNew(), Stopwatch.StartNew()); ; await Task.Delay(PollInterval, call.Stop))
+        for (var agentHeard = Stopwatch.StartNew(); ; await Task.Delay(PollInterval, call.Stop))
         {
-            try
-            {
-                var status = await standby.ReadAsync(call.Stop);
-                if (isDone(status))
-                    return status;
-                heard.Restart();
-                if (status.HasAgent)
-                    agentHeard.Restart();
-                else if (agentHeard.Elapsed > Patience / 2)
-                    throw Failure($"{Describe(status)} Start it, and repeat this command.");
-            }
-            catch (RpcException error) when (error.IsTemporary() && heard.Elapsed < Patience)
-            {
-                // The standby may be electing a leader.
-            }
+            var status = await Retry.RunAsync(() => standby.ReadAsync(call.Stop), call.Stop);
+            if (isDone(status))
+                return status;
+            if (status.HasAgent)
+                agentHeard.Restart();
+            else if (agentHeard.Elapsed > Patience / 2)
+                throw Failure($"{Describe(status)} Start the agent, and repeat this command.");
+
+            // A stopping etcd causes failures that are no news.
+            if (FindProblem(status) is { } problem && problem != _shownProblem && status.State.Phase != Phase.Drained)
+                call.Output.Say($"waiting: {_shownProblem = problem}");
         }
     }
 }

@@ -2,7 +2,7 @@
 
 using Google.Protobuf;
 using Grpc.Core;
-using Raft.Agent.Mirroring;
+using Raft.Client.Reading;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -10,39 +10,45 @@ using Raft.Protocol.V1;
 namespace Raft.Agent.Following;
 
 /// <summary>Compares all keys once. Each page is read at the standby's current revision, so compactions do not disturb it.</summary>
-internal sealed class BackgroundComparison(SourceCluster source, StandbyCluster standby, Findings findings, ILogger logger)
+internal sealed class BackgroundComparison(StandbyLink link, ILogger logger)
 {
-    private const int PageBytes = 1024 * 1024;
-    private const int PageKeysMax = 2_000;
+    /// <summary>The position is part of each report. A prefix of a long key sorts before it, so a restart skips nothing.</summary>
+    private const int PositionBytesMax = 256;
 
-    private ByteString _next = MirroredRange.All.Start;
-    private long _pageKeys = 1;
+    private readonly ProgressLog _log = new(logger);
+    private ByteString _next = link.Findings.Report.Comparison is { NextKey: { IsEmpty: false } key } ? key : KeyRange.All.Start;
 
-    /// <summary>Continues where the previous call has ended.</summary>
+    /// <summary>Continues where the previous call, or the previous agent, has ended.</summary>
     public async Task RunAsync(StandbyStatus status, CancellationToken stop)
     {
+        if (link.Findings.Report.IsCompared)
+            return;
+
+        var rest = new RangeRequest { Key = _next, RangeEnd = KeyRange.All.End, Serializable = true };
         try
         {
-            while (findings is { IsWatching: true, Report.IsCompared: false })
+            var started = TimeProvider.System.GetTimestamp();
+            await foreach (var page in RangePager.ReadAsync(rest, request => link.Standby.RangeAsync(request, stop)))
             {
-                var started = TimeProvider.System.GetTimestamp();
-                await ComparePageAsync(status, stop);
+                if (!link.Revisions.IsWatching)
+                    return;
+                await ComparePageAsync(status, page, stop);
                 await Task.Delay(TimeProvider.System.GetElapsedTime(started), stop); // leaves time to the source's clients
+                started = TimeProvider.System.GetTimestamp();
             }
         }
-        catch (RpcException error) when (error.StatusCode is StatusCode.OutOfRange or StatusCode.ResourceExhausted)
+        catch (RpcException error) when (error.StatusCode == StatusCode.OutOfRange)
         {
-            // The source does not have that revision, or the values have become larger.
-            _pageKeys = 1;
+            // The source's member does not have that revision yet, or no longer.
         }
     }
 
     /// <summary>Checks the number of keys. etcd counts them one by one, so this does not belong into the write pause.</summary>
     public async Task CompareCountsAsync(StandbyStatus status, CancellationToken stop)
     {
-        var (first, end) = MirroredRange.All;
+        var (first, end) = KeyRange.All;
         var request = new RangeRequest { Key = first, RangeEnd = end, Serializable = true, CountOnly = true };
-        var own = await standby.RangeAsync(request, stop);
+        var own = await link.Standby.RangeAsync(request, stop);
         request.Revision = own.Header.Revision;
         if ((await ReadSourceAsync(status, request, stop)).Count != own.Count)
             throw Difference(request.Revision);
@@ -51,14 +57,17 @@ internal sealed class BackgroundComparison(SourceCluster source, StandbyCluster 
     private static StallException Difference(long revision) =>
         new($"the keys at revision {revision} differ in the source, so it was restored, replaced or damaged", isDivergence: true);
 
-    private async Task ComparePageAsync(StandbyStatus status, CancellationToken stop)
+    private async Task ComparePageAsync(StandbyStatus status, RangeResponse own, CancellationToken stop)
     {
-        var request = new RangeRequest { Key = _next, RangeEnd = MirroredRange.All.End, Serializable = true, Limit = _pageKeys };
-        var own = await standby.RangeAsync(request, stop);
-
         // etcd counts all keys of a range, regardless of the limit, so the range ends with the page.
-        request.RangeEnd = own.More ? MirroredRange.After(own.Kvs[^1].Key) : request.RangeEnd;
-        (request.Revision, request.Limit) = (own.Header.Revision, _pageKeys + 1);
+        var request = new RangeRequest
+        {
+            Key = _next,
+            RangeEnd = own.More ? KeyRange.After(own.Kvs[^1].Key) : KeyRange.All.End,
+            Revision = own.Header.Revision,
+            Limit = own.Kvs.Count + 1,
+            Serializable = true,
+        };
         var wanted = await ReadSourceAsync(status, request, stop);
         if (!wanted.Kvs.Equals(own.Kvs))
         {
@@ -69,17 +78,23 @@ internal sealed class BackgroundComparison(SourceCluster source, StandbyCluster 
         }
 
         _next = request.RangeEnd;
-        _pageKeys = Math.Clamp(_pageKeys * PageBytes / own.CalculateSize(), 1, Math.Min(2 * _pageKeys, PageKeysMax));
-        if (!own.More)
+        var progress = new ComparisonProgress
         {
-            findings.Change(static report => report.IsCompared = true);
+            NextKey = ByteString.CopyFrom(_next.Span[..Math.Min(_next.Length, PositionBytesMax)]),
+            ComparedKeys = (link.Findings.Report.Comparison?.ComparedKeys ?? 0) + own.Kvs.Count,
+            RemainingKeys = own.Count - own.Kvs.Count,
+        };
+        link.Findings.Change(report => (report.IsCompared, report.Comparison) = own.More ? (false, progress) : (true, null));
+        if (own.More)
+            _log.Note(() => $"Compared {progress.ComparedKeys} of {progress.ComparedKeys + progress.RemainingKeys} keys");
+        else
             logger.LogInformation("All keys have been compared with the source");
-        }
     }
 
     private async Task<RangeResponse> ReadSourceAsync(StandbyStatus status, RangeRequest request, CancellationToken stop)
     {
-        var response = await source.Members.CallAsync(member => new KV.KVClient(member).RangeAsync(request, StandbyCluster.Options(stop)));
+        var response = await link.Source.Members.CallAsync(
+            member => new KV.KVClient(member).RangeAsync(request, StandbyCluster.Options(stop)));
         SourceCluster.RequireCluster(response.Header, status.State.SourceClusterId);
         return response;
     }

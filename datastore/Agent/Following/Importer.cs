@@ -4,6 +4,9 @@ using Grpc.Core;
 using Raft.Agent.Members;
 using Raft.Agent.Restoring;
 using Raft.AgentApi;
+using Raft.Client;
+using Raft.Client.Commands;
+using Raft.Client.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
@@ -18,16 +21,14 @@ internal sealed class Importer(ImportTask task, Action<AgentStatus> report, ILog
     private static readonly TimeSpan HandOverTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan HandOverInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly SourceCluster _source = new(task.Follow.Source.OpenAll(task.Follow.SourceUserDirectory));
-    private readonly StandbyCluster _standby = new(task.Follow.Standby.OpenAll());
-    private readonly FileStream _file = CreateSpool(task.ScratchDirectory);
-    private SourceWatch? _watch;
-    private RevisionQueue? _queue;
+    private readonly Spool _spool = new(task.ScratchDirectory);
+    private readonly ProgressLog _log = new(logger);
+
+    /// <summary>After the import, it has the watch.</summary>
+    public StandbyLink Link { get; } = new(task.Follow, logger);
 
     /// <summary>Whether the source has passed the checks, so that a failure is worth another attempt.</summary>
-    public bool HasBegun => _watch is not null;
-
-    private LeaseSync Leases => field ??= new(_source, _standby);
+    public bool HasBegun { get; private set; }
 
     /// <returns>Null if an earlier attempt has already initialized the member.</returns>
     public async Task<RestoreResult?> RunAsync(CancellationToken stop)
@@ -38,100 +39,139 @@ internal sealed class Importer(ImportTask task, Action<AgentStatus> report, ILog
         if ((identity.ClusterId, identity.MemberId) == (task.ClusterId, task.MemberId))
             return null;
 
-        var (state, start) = await CheckSourceAsync(stop);
-        var origin = _source.Members.CurrentMember;
-        _queue = new(new DriveInfo(task.ScratchDirectory).AvailableFreeSpace / 2, _file);
-        _watch = new(origin, state, state.Revision + 1, _queue);
-        await _watch.Created.WaitAsync(stop);
+        var start = await CheckSourceAsync(stop);
+        HasBegun = true;
+        try
+        {
+            return await ImportAsync(member, start, stop);
+        }
+        catch (Exception error) when (error is HistoryCompactedException or StallException)
+        {
+            throw new AgentException(AgentFailureReason.SourceUnusable, $"The import has lost its watch: {error.Message}.");
+        }
+    }
 
-        logger.LogInformation("Importing {Bytes} bytes from {Url}", start.SnapshotBytes, origin.Url);
+    /// <summary>
+    /// For a Job, which cannot pass its watch on: applies further revisions until the agent that follows has caught up. A failure only
+    /// leaves more to that agent.
+    /// </summary>
+    public async Task HandOverAsync(CancellationToken stop)
+    {
+        if (!HasBegun)
+            return;
+
+        using var idle = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        idle.CancelAfter(HandOverTimeout);
+        try
+        {
+            if ((await SourceFollower.AwaitStandbyAsync(Link, idle.Token)).Header.ClusterId == task.ClusterId)
+                await Together.RunAsync(ended => AwaitFollowerAsync(idle, ended), [CopyAsync], idle.Token);
+        }
+        catch (Exception error) when (!stop.IsCancellationRequested)
+        {
+            logger.LogInformation("Ending the import before an agent follows: {Cause}", error.Message);
+        }
+
+        Task CopyAsync(CancellationToken ended) => new Retry().RunAsync(() => Link.Revisions.RunAsync(ended), ended);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Link.DisposeAsync();
+        _spool.Dispose();
+    }
+
+    private async Task<RestoreResult> ImportAsync(Bootstrap.BootstrapClient member, RestoreStart start, CancellationToken stop)
+    {
+        // After a linearizable read on the same connection, the snapshot has at least the revision at which the watch starts.
+        var origin = Link.Source.Members.CurrentMember;
+        using var channel = origin.Open();
+        var state = await Link.Source.ReadAsync(channel.CreateCallInvoker(), stop);
+        SourceCluster.RequireCluster(state.Header, start.Source.ClusterId);
+        var feed = new RevisionFeed(Link.Source, state, state.Revision, Link.Findings, _spool);
+        Link.Revisions.Adopt(feed);
+        await feed.Queue.WaitAsync(stop);
+
+        logger.LogInformation("Importing {Size} from {Url}", TenantTables.Bytes(start.SnapshotBytes), origin.Url);
         var end = new RestoreEnd { RootUser = task.RootUser ?? "" };
-        using var call = new RestoreCall(member, (task.ClusterId, task.MemberId), end, $"the snapshot of {origin.Url}", report, stop);
-        using (var snapshot = new Maintenance.MaintenanceClient(_source.Members).Snapshot(new(), cancellationToken: stop))
-            await call.SendSnapshotAsync(start, snapshot.ResponseStream.ReadAllAsync(stop).Select(static chunk => chunk.Blob.Memory));
-        while (_queue.TryTake() is { } changes)
-            await Leases.SendAsync(changes, call.SendChangesAsync, stop);
+        using var call = new RestoreCall(member, (task.ClusterId, task.MemberId), end, $"the snapshot of {origin.Url}", Report, stop);
+        await call.SendSnapshotAsync(start, Link.Source.ReadSnapshotAsync(channel.CreateCallInvoker(), stop));
+        await SendRevisionsAsync(call, feed.Queue, state, stop);
+        if (!UsersVersion.Decode(start.Source.UsersVersion).IsEnabled && await Link.SourceUsers.IsEnabledAsync(stop))
+            throw new AgentException(AgentFailureReason.SourceUnusable, "The source has enabled authentication during the import.");
 
         var response = await call.CompleteAsync();
         logger.LogInformation("Imported the source up to revision {Revision}", response.Revision);
         return new(origin.Url.AbsoluteUri, LogIndex: 0, response.Revision);
     }
 
-    /// <summary>Applies further revisions until the agent that follows has caught up. A failure only leaves more to that agent.</summary>
-    public async Task HandOverAsync(CancellationToken stop)
+    /// <summary>Waits for the source's current revision. If the watch has broken for good, the member is then still empty.</summary>
+    private async Task SendRevisionsAsync(RestoreCall call, RevisionQueue queue, SourceState first, CancellationToken stop)
     {
-        using var idle = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        idle.CancelAfter(HandOverTimeout);
-        try
+        var retry = Link.Findings.RetryOf("read the source");
+        var current = (await retry.RunAsync(() => Link.Source.ReadAsync(first.Header.ClusterId, stop), stop)).Revision;
+        for (var sent = first.Revision; sent < current || !queue.IsEmpty;)
         {
-            for (var hasCaughtUp = false; _queue is not null; await Task.Delay(HandOverInterval, idle.Token))
-            {
-                // The first report with a lag moves the one time beyond the other.
-                var status = await SourceFollower.AwaitStatusAsync(_standby, new(new(), logger), idle.Token);
-                if (status.Header.ClusterId != task.ClusterId || status.State.CurrentUnixMs != status.State.PhaseUnixMs)
-                    return;
+            await queue.WaitAsync(stop);
+            if (queue.Take() is not { Revisions: [.., var last] } changes)
+                continue;
 
-                while (_queue.TryTake() is { } changes)
-                {
-                    await Leases.SendAsync(changes, next => _standby.ApplyAsync(status, next, idle.Token), idle.Token);
-                    if (!hasCaughtUp)
-                        idle.CancelAfter(HandOverTimeout);
-                }
-
-                hasCaughtUp = true;
-            }
-        }
-        catch (Exception error) when (!stop.IsCancellationRequested)
-        {
-            logger.LogInformation("Ending the import before an agent follows: {Cause}", error.Message);
+            await retry.RunAsync(() => Link.Leases.AddToAsync(changes, stop), stop);
+            await call.SendChangesAsync(changes);
+            Link.Leases.NoteApplied(changes);
+            sent = last.HasMore ? last.Revision - 1 : last.Revision;
+            _log.Note(() => $"Imported the snapshot, and the later writes up to revision {sent}");
         }
     }
 
-    public async ValueTask DisposeAsync()
+    private void Report(AgentStatus status)
     {
-        if (_watch is not null)
-            await _watch.DisposeAsync();
-        await _file.DisposeAsync();
-        _source.Dispose();
-        _standby.Dispose();
+        report(status);
+        _log.Note(() => $"Imported {TenantTables.Bytes(status.Restore!.Bytes)} of {TenantTables.Bytes(status.Restore.TotalBytes)}");
     }
 
-    /// <summary>The file has no name while it holds data, so even a killed agent leaves nothing behind.</summary>
-    private static FileStream CreateSpool(string directory)
+    private async Task AwaitFollowerAsync(CancellationTokenSource idle, CancellationToken stop)
     {
-        using var folder = new ScratchFolder(directory);
-        return new(Path.Combine(folder.Path, "revisions"), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Delete);
+        var (revision, hasCaughtUp) = (0L, false);
+        while (true)
+        {
+            // The import has set both times to the same value. Only an agent that watches the source changes the first.
+            var status = await new Retry().RunAsync(() => Link.Standby.ReadAsync(stop), stop);
+            if (status.State.CurrentUnixMs != status.State.PhaseUnixMs)
+                return;
+
+            hasCaughtUp |= Link.Revisions.IsIdle;
+            if (!hasCaughtUp && status.Header.Revision > revision)
+                idle.CancelAfter(HandOverTimeout);
+            revision = status.Header.Revision;
+            await Task.Delay(HandOverInterval, stop);
+        }
     }
 
-    private async Task<(SourceState State, RestoreStart Start)> CheckSourceAsync(CancellationToken stop)
+    private async Task<RestoreStart> CheckSourceAsync(CancellationToken stop)
     {
+        var source = Link.Source;
         try
         {
-            await _source.Members.CallAsync(member => new Auth.AuthClient(member).UserListAsync(new(), SourceCluster.Options(stop)));
-            var (users, state) = (await _source.ReadUsersVersionAsync(stop), await _source.ReadAsync(stop));
-            if (state.Own is { State.Serves: false } || (await _source.ListAlarmsAsync(state, stop)).Exists(IsCorrupt))
+            var state = await source.ReadAsync(stop);
+            await source.CallAsync((member, options) => new Auth.AuthClient(member).UserListAsync(new(), options), stop);
+            var alarms = await new SourceFreeze(source, Link.Standby, Link.Findings, logger).ListAllAlarmsAsync(state, stop);
+            if (state.Own is { State.Serves: false } || alarms.Exists(static alarm => alarm.Alarm == AlarmType.Corrupt))
                 throw new AgentException(AgentFailureReason.SourceUnusable, "The source is a standby, is frozen, or has a CORRUPT alarm.");
 
-            var size = await new Maintenance.MaintenanceClient(_source.Members).StatusAsync(new(), SourceCluster.Options(stop));
-            var source = new RestoreSource
+            var size = await source.ReadMemberStatusAsync(stop);
+            var description = new RestoreSource
             {
                 ClusterId = state.Header.ClusterId,
                 BytesInUse = size.DbSizeInUse,
-                UsersVersion = users,
+                UsersVersion = (await Link.SourceUsers.ReadVersionAsync(known: default, stop)).Encoded,
                 IsEtcd = state.IsEtcd,
             };
-            return (state, new() { Format = RestoreStart.Types.Format.Source, SnapshotBytes = size.DbSize, Source = source });
+            return new() { Format = RestoreStart.Types.Format.Source, SnapshotBytes = size.DbSize, Source = description };
         }
         catch (RpcException error)
         {
-            var failure = error.ToFailure();
-            var remedy = failure.Reason == AgentFailureReason.MemberRejected
-                ? "Check the source's user and password. It needs the root role; without that, use the mirror"
-                : "Check the source's endpoints and certificates";
-            throw new AgentException(
-                AgentFailureReason.SourceUnusable, $"Cannot read the source. {failure.Message.TrimEnd('.')}. {remedy}.");
+            throw SourceCluster.Unusable(error);
         }
-
-        static bool IsCorrupt(AlarmMember alarm) => alarm.Alarm == AlarmType.Corrupt;
     }
 }

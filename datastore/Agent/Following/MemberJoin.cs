@@ -11,66 +11,67 @@ namespace Raft.Agent.Following;
 
 /// <summary>Adds the other members to a standby without Kubernetes, as the operator would.</summary>
 /// <param name="peers">The peer ports of all members.</param>
-internal sealed class MemberJoin(MemberAccess peers, MemberAccess clients, ILogger logger)
+internal sealed class MemberJoin(MemberAccess peers, StandbyCluster standby, ILogger logger)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan DelayMax = TimeSpan.FromMilliseconds(500);
 
     public static ulong CreateId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 
-    /// <summary>Whether no member has data. Each must respond, because a second import would form a second cluster.</summary>
-    public async Task<bool> AreAllEmptyAsync(CancellationToken stop)
-    {
-        AgentException? failure = null;
-        foreach (var peer in peers.Endpoints)
-        {
-            try
-            {
-                if ((await ReadIdentityAsync(peer, stop)).State == IdentityResponse.Types.State.Initialized)
-                    return false;
-            }
-            catch (RpcException error)
-            {
-                failure ??= new(
-                    AgentFailureReason.Interrupted,
-                    $"Cannot reach {peer.Url}. {error.ToFailure().Message.TrimEnd('.')}. Start all members, and check --peer-urls and the "
-                    + "other --peer flags");
-            }
-        }
+    public static AgentException OtherCluster(ulong id) => new(
+        AgentFailureReason.InvalidTask,
+        $"--endpoints or ETCDCTL_ENDPOINTS leads to the cluster {id:x}, to which no member at --peer-urls belongs. It was not changed.");
 
-        return failure is null ? true : throw failure;
+    /// <summary>Asks the members. If none has data, each must respond, because a second import would form a second cluster.</summary>
+    public static async Task<List<IdentityResponse>> ReadIdentitiesAsync(MemberAccess peers, CancellationToken stop)
+    {
+        var reads = peers.Endpoints.Select(peer => ReadIdentityAsync(peers, peer, stop)).ToList();
+        await ((Task)Task.WhenAll(reads)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        List<IdentityResponse> found = [.. await Task.WhenAll(reads.Where(static read => read.IsCompletedSuccessfully))];
+        var failed = reads.FindIndex(static read => !read.IsCompletedSuccessfully);
+        return failed < 0 || found.Exists(static member => member.ClusterId != 0)
+            ? found
+            : throw new AgentException(
+                AgentFailureReason.Interrupted,
+                $"Cannot reach {peers.Endpoints[failed].Url}. {reads[failed].Exception?.InnerException?.ToFailure().Message.TrimEnd('.')}. "
+                + "Start all members, and check --peer-urls and the other --peer flags");
     }
 
     /// <summary>Runs until each of the members is a voter, or has data of its own.</summary>
-    public async Task RunAsync(CancellationToken stop)
+    /// <param name="clusterId">The cluster that one of the members belongs to. No other is changed.</param>
+    public async Task RunAsync(ulong clusterId, CancellationToken stop)
     {
-        using var cluster = clients.OpenAll();
         foreach (var peer in peers.Endpoints)
         {
-            for (string? logged = null; ; await Task.Delay(Interval, stop))
+            string? logged = null;
+            var retry = new Retry { Applies = static error => error is RpcException, DelayMax = DelayMax, OnFailure = Log };
+            for (var isDone = false; !isDone;)
+                isDone = await retry.RunAsync(() => AdvanceAsync(clusterId, peer, stop), stop);
+
+            void Log(Exception error)
             {
-                try
-                {
-                    if (await AdvanceAsync(cluster, peer, stop))
-                        break;
-                }
-                catch (RpcException error) when (!stop.IsCancellationRequested)
-                {
-                    if (logged != (logged = error.ToFailure().Message))
-                        logger.LogInformation("Waiting for the member {Url}: {Cause}", peer.Url, logged);
-                }
+                var cause = error.ToFailure().Message;
+                if (cause != logged)
+                    logger.LogInformation("Waiting for the member {Url}: {Cause}", peer.Url, cause);
+                logged = cause;
             }
         }
     }
 
-    private async Task<bool> AdvanceAsync(ClusterClient cluster, AgentEndpoint peer, CancellationToken stop)
+    /// <summary>Takes the next step. Returns whether none remains.</summary>
+    private async Task<bool> AdvanceAsync(ulong clusterId, AgentEndpoint peer, CancellationToken stop)
     {
-        var (calls, options) = (new Cluster.ClusterClient(cluster), StandbyCluster.Options(stop));
+        // All requests go to the member whose cluster ID has been checked.
+        await standby.ReadAsync(stop);
+        var (calls, options) = (new Cluster.ClusterClient(standby.Members.Current), StandbyCluster.Options(stop));
         var list = await calls.MemberListAsync(new() { Linearizable = true }, options);
+        if (list.Header.ClusterId != clusterId)
+            throw OtherCluster(list.Header.ClusterId);
+
         var listed = list.Members.FirstOrDefault(member => member.PeerURLs.Any(url => new Uri(url) == new Uri(peer.Url)));
         if (listed is { IsLearner: false })
             return true;
 
-        var isEmpty = (await ReadIdentityAsync(peer, stop)).State == IdentityResponse.Types.State.Awaiting;
+        var isEmpty = (await ReadIdentityAsync(peers, peer, stop)).State == IdentityResponse.Types.State.Awaiting;
         if (listed is null && isEmpty)
         {
             await calls.MemberAddAsync(new() { PeerURLs = { peer.Url.TrimEnd('/') }, IsLearner = true }, options);
@@ -90,7 +91,7 @@ internal sealed class MemberJoin(MemberAccess peers, MemberAccess clients, ILogg
         return listed is null && !isEmpty;
     }
 
-    private async Task<IdentityResponse> ReadIdentityAsync(AgentEndpoint peer, CancellationToken stop)
+    private static async Task<IdentityResponse> ReadIdentityAsync(MemberAccess peers, AgentEndpoint peer, CancellationToken stop)
     {
         using var channel = peers.Open(peer);
         return await new Bootstrap.BootstrapClient(channel).IdentityAsync(new(), SourceCluster.Options(stop));

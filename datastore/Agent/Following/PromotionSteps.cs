@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Protocol.Etcd;
+using Raft.Protocol;
 using Raft.Protocol.V1;
 using static Raft.Protocol.V1.StandbyState.Types;
 
 namespace Raft.Agent.Following;
 
 /// <summary>
-/// The agent's part of a planned promotion. Each step follows from the standby's state alone, and is safe to repeat or to interrupt.
+/// The agent's part of a planned promotion. Each step follows from the standby's state, and is safe to repeat or to interrupt. A step
+/// returns why the attempt must be abandoned, or null.
 /// </summary>
-/// <remarks>
-/// Each attempt freezes the source under its own ID. The source is released only for an attempt that the standby has abandoned, and the
-/// standby never promotes such an attempt. So at most one cluster accepts writes, however long a request is delayed.
-/// </remarks>
-internal sealed class PromotionSteps(
-    SourceCluster source, StandbyCluster standby, LeaseSync leases, UserSync users, BackgroundComparison comparison, Findings findings,
-    ILogger logger)
+internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comparison, FreezeWitness witness, ILogger logger)
 {
     private const string OldPasswords =
         "users have changed in the source, so passwords may differ; set them in the standby, and promote with --accept-old-passwords";
@@ -23,71 +18,83 @@ internal sealed class PromotionSteps(
     private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
+    private readonly SourceCluster _source = link.Source;
+    private readonly StandbyCluster _standby = link.Standby;
+    private readonly Findings _findings = link.Findings;
+    private readonly SourceFreeze _freeze = new(link.Source, link.Standby, link.Findings, logger);
+
     public async Task RunAsync(StandbyStatus status, CancellationToken stop)
     {
-        var state = status.State;
-        var left = TimeSpan.FromMilliseconds(Math.Clamp(state.PhaseUnixMs + state.TimeoutMs - status.NowUnixMs, 0, int.MaxValue));
+        var (state, left) = (status.State, StandbyCluster.GetTimeLeft(status));
         var failure = state.Phase switch
         {
             Phase.Following => await ReleaseAsync(status, stop),
-            Phase.Requested or Phase.Freezing when left == TimeSpan.Zero => $"the timeout has passed: {DescribeDelay(status)}",
+            Phase.Requested or Phase.Freezing when left == TimeSpan.Zero => await TimeOutAsync(status, DescribeDelay(status), stop),
             Phase.Requested => await WithinAsync(left, ended => PrepareAsync(status, ended), stop),
             Phase.Freezing => await WithinAsync(left, ended => DrainAsync(status, ended), stop),
-            Phase.Drained => await AwaitStopAsync(status, isOverdue: left == TimeSpan.Zero, stop),
-            _ => await CompleteAsync(status, isOverdue: left == TimeSpan.Zero, stop),
+            Phase.Drained => await AwaitStopAsync(status, stop),
+            _ => await CompleteAsync(status, stop),
         };
         if (failure is null)
             return;
 
-        await standby.AbandonAsync(status, failure, stop);
+        await _standby.AbandonAsync(status, failure, stop);
         logger.LogWarning("Abandoned the promotion: {Reason}", failure);
     }
 
-    private static ulong FreezeId(StandbyStatus status) => unchecked(status.Header.ClusterId + status.State.Attempt);
+    /// <summary>Informs the witness, and reports what prevents the promotion. It waits for neither the standby nor a quorum.</summary>
+    public async Task ObserveEtcdAsync(StandbyStatus status, CancellationToken stop)
+    {
+        if (status.State is not { IsPromoting: true, Report.IsEtcd: true })
+            return;
 
-    /// <summary>Whether the alarm is the freeze of an attempt that has been abandoned.</summary>
-    private static bool IsAbandoned(AlarmMember alarm, StandbyStatus status) =>
-        alarm.Alarm == AlarmType.Corrupt && unchecked(alarm.MemberID - status.Header.ClusterId) is > 0 and var attempt
-        && attempt <= status.State.Attempt - (status.State.IsPromoting ? 1u : 0);
+        var running = await witness.ProbeAsync(status.State.SourceClusterId, stop);
+        if (status.State.Phase >= Phase.Drained && !witness.IsWatched)
+            throw new ObstacleException(StandbyState.Unwatched);
+        if (status.State.Phase == Phase.Confirmed && running is not null)
+            throw new ObstacleException($"etcd still responds at {running}");
+    }
 
     private static async Task<string?> WithinAsync(TimeSpan left, Func<CancellationToken, Task<string?>> runAsync, CancellationToken stop)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         ended.CancelAfter(left);
-        return await runAsync(ended.Token);
+        try
+        {
+            return await runAsync(ended.Token);
+        }
+        catch (Exception) when (ended.IsCancellationRequested && !stop.IsCancellationRequested)
+        {
+            return null; // the next step finds that the timeout has passed
+        }
     }
 
     private string DescribeDelay(StandbyStatus status) =>
         status.State.Report is { Problem: [_, ..] problem } ? problem
         : status.State.Phase == Phase.Freezing ? "the standby did not receive the last revisions and leases in time"
-        : !findings.Report.IsCompared ? "the comparison of all keys has not finished"
-        : "the standby lags behind its source";
+        : !_findings.Report.IsCompared ? "the comparison of all keys has not finished"
+        : !(_findings.GetLag(status.Header.Revision) < LagMax) ? "the standby lags behind its source"
+        : "the keys and leases could not be checked in time; raise the timeout";
 
-    /// <summary>Continues after the release, because a delayed request can freeze the source again.</summary>
-    private async Task<string?> ReleaseAsync(StandbyStatus status, CancellationToken stop)
+    /// <summary>The standby refuses this if a user has begun to stop the source meanwhile.</summary>
+    private async Task<string?> TimeOutAsync(StandbyStatus status, string cause, CancellationToken stop)
     {
-        if (status.State.Attempt > 0)
-        {
-            await ListOtherAlarmsAsync(status, stop);
-            findings.NoteReleased(status.State.Attempt);
-        }
-
+        await _standby.AbandonAsync(status, $"the timeout has passed: {cause}", stop, isTimeout: true);
+        logger.LogWarning("Abandoned the promotion after its timeout: {Cause}", cause);
         return null;
     }
 
-    /// <summary>Releases the freezes of abandoned attempts, and returns the remaining alarms.</summary>
-    private async Task<List<AlarmMember>> ListOtherAlarmsAsync(StandbyStatus status, CancellationToken stop)
+    /// <summary>Continues after the release, because a delayed request can freeze the source again, and so can another standby.</summary>
+    private async Task<string?> ReleaseAsync(StandbyStatus status, CancellationToken stop)
     {
-        var state = await source.ReadAsync(stop);
-        SourceCluster.RequireCluster(state.Header, status.State.SourceClusterId);
-        var alarms = (await source.ListAlarmsAsync(state, stop)).ToLookup(alarm => IsAbandoned(alarm, status));
-        foreach (var alarm in alarms[true])
+        var state = await _source.ReadAsync(status.State.SourceClusterId, stop);
+        if (status.State.MaySourceBeFrozen || _findings.HasForeignFreeze || await _freeze.MayBeFrozenAsync(state, stop))
         {
-            await source.ReleaseAsync(state, alarm.MemberID, stop);
-            logger.LogInformation("Released the source");
+            await _freeze.ListAlarmsAsync(status, state, stop);
+            _findings.NoteReleased(status.State.Attempt);
         }
 
-        return [.. alarms[false]];
+        return null;
     }
 
     /// <summary>Does all work that would lengthen the pause.</summary>
@@ -95,84 +102,101 @@ internal sealed class PromotionSteps(
     {
         if (status.State.Stall is { } stall)
             return stall;
-        if (!(await source.ReadAsync(status, stop)).CanBeFrozen)
-            return $"the source must be upgraded to cluster version {Protocol.ClusterVersion.Standby} first";
-        if (await ListOtherAlarmsAsync(status, stop) is [var alarm, ..])
+        var state = await _source.ReadAsync(status, stop);
+        if (!state.CanBeFrozen)
+            return $"the source must be upgraded to cluster version {ClusterVersion.Standby} first";
+        if (await _freeze.ListAlarmsAsync(status, state, stop) is [var alarm, ..])
             return $"the source has the alarm {alarm.Alarm.ToString().ToUpperInvariant()}, or is frozen by another standby";
-        if (!findings.Report.IsCompared || !(findings.GetLag(status.Header.Revision) < LagMax))
+        if (!_findings.Report.IsCompared || !(_findings.GetLag(status.Header.Revision) < LagMax))
             return null;
 
-        await users.RunAsync(status, stop);
-        if (findings.Report.HasOldPasswords && !status.State.AcceptsOldPasswords)
+        await link.Users.RunAsync(status, isFinal: true, stop);
+        if (_findings.Report.HasOldPasswords && !status.State.AcceptsOldPasswords)
             return OldPasswords;
 
-        await source.LearnMembersAsync(stop);
+        await witness.LearnMembersAsync(stop);
         await comparison.CompareCountsAsync(status, stop);
-        await leases.RunAsync(status, checksTtls: false, stop);
-        await standby.EnterAsync(status, Phase.Freezing, stop);
+        await link.Leases.RunAsync(status, LeaseScope.All, stop);
+        await link.Leases.RunAsync(status, LeaseScope.New, stop);
+        await _standby.EnterAsync(status, Phase.Freezing, stop);
         return null;
     }
 
     private async Task<string?> DrainAsync(StandbyStatus status, CancellationToken stop)
     {
-        logger.LogInformation("Freezing the source");
-        if ((await ListOtherAlarmsAsync(status, stop)).Exists(alarm => alarm.MemberID != FreezeId(status)))
+        var state = await _source.ReadAsync(status, stop);
+        if ((await _freeze.ListAlarmsAsync(status, state, stop)).Exists(alarm => alarm.MemberID != SourceFreeze.IdOf(status)))
             return "the source has another alarm";
 
-        await source.FreezeAsync(await source.ReadAsync(status, stop), FreezeId(status), stop);
-        var last = (await source.ReadAsync(status, stop)).Revision;
-        while ((await standby.ReadAsync(stop)).Header.Revision < last || !findings.IsWatching)
+        logger.LogInformation("Freezing the source");
+        await _freeze.FreezeAsync(status, state, stop);
+        var last = (await _source.ReadAsync(status, stop)).Revision;
+        while ((await _standby.ReadAsync(stop)).Header.Revision < last || !link.Revisions.IsWatching)
             await Task.Delay(PollInterval, stop);
 
-        await leases.RunAsync(status, checksTtls: true, stop);
-        await users.RunAsync(status, stop);
-        var current = await standby.ChangeAsync(status, new() { Report = findings.TakeReport(status) }, stop);
+        await Task.WhenAll(link.Leases.RunAsync(status, LeaseScope.Frozen, stop), link.Users.RunAsync(status, isFinal: false, stop));
+        var current = await _standby.ChangeAsync(status, new() { Report = _findings.TakeReport(status) }, stop);
         if (await CheckFreezeAsync(status, current.State.Report, last, stop) is { } failure)
             return failure;
 
-        await standby.EnterAsync(status, Phase.Drained, stop, last);
+        await _standby.EnterAsync(status, Phase.Drained, stop, last);
         logger.LogInformation("The standby has the source's last revision, {Revision}", last);
         return null;
     }
 
     /// <summary>Does not give up while the source is down. It could not be released then, and the user may be about to confirm.</summary>
-    private async Task<string?> AwaitStopAsync(StandbyStatus status, bool isOverdue, CancellationToken stop)
+    private async Task<string?> AwaitStopAsync(StandbyStatus status, CancellationToken stop)
     {
-        if (await CheckFreezeAsync(status, status.State.Report, status.Header.Revision, stop) is { } failure)
+        if (await CheckFreezeAsync(status, stop) is { } failure)
             return failure;
-        await source.LearnMembersAsync(stop);
-        if (status.State.Report.IsEtcd)
-            return isOverdue ? "the timeout has passed, and etcd is still running" : null;
-
-        await standby.EnterAsync(status, Phase.Confirmed, stop);
+        if (!status.State.Report.IsEtcd)
+            await _standby.EnterAsync(status, Phase.Confirmed, stop);
+        else if (StandbyCluster.GetTimeLeft(status) == TimeSpan.Zero && !status.State.HasStopBegun)
+            await TimeOutAsync(status, "etcd is still running", stop);
         return null;
     }
 
-    private async Task<string?> CompleteAsync(StandbyStatus status, bool isOverdue, CancellationToken stop)
+    private async Task<string?> CompleteAsync(StandbyStatus status, CancellationToken stop)
     {
-        if (status.State.Report.IsEtcd && await source.FindRunningMemberAsync(status.State.SourceClusterId, stop) is { } url)
-        {
-            return isOverdue
-                ? $"the timeout has passed, and etcd still responds at {url}"
-                : await CheckFreezeAsync(status, status.State.Report, status.Header.Revision, stop);
-        }
+        // This server stays frozen by itself, unless a user releases it while no agent runs.
+        var hasStopped = !status.State.Report.IsEtcd
+            || (await witness.ProbeAsync(status.State.SourceClusterId, stop) is null && witness.HasLostQuorum);
+        if (!hasStopped || !witness.IsWatched)
+            return await CheckFreezeAsync(status, stop);
 
-        await standby.EnterAsync(status, Phase.Promoted, stop);
+        // A write that the watch has received must reach the standby first, which then abandons the attempt.
+        if (link.Revisions.IsIdle)
+            await _standby.EnterAsync(status, Phase.Promoted, stop);
         return null;
     }
+
+    private Task<string?> CheckFreezeAsync(StandbyStatus status, CancellationToken stop) =>
+        CheckFreezeAsync(status, status.State.Report, status.Header.Revision, stop);
 
     /// <summary>Returns what has changed in the source since it was frozen at a revision, or null.</summary>
     private async Task<string?> CheckFreezeAsync(StandbyStatus status, AgentReport report, long revision, CancellationToken stop)
     {
-        if (await ListOtherAlarmsAsync(status, stop) is not [var freeze] || freeze.MemberID != FreezeId(status)
-            || (report.IsEtcd && !await source.IsEtcdRejectingWritesAsync(stop)))
-        {
-            return "the source's freeze has been lifted, or it has another alarm; disable jobs that disarm alarms";
-        }
+        using var substitute = witness.Substitutes is [_, ..] others ? new SourceCluster(new(others)) : null;
+        var source = substitute ?? _source;
+        var freeze = new SourceFreeze(source, _standby, _findings, logger);
+        using var users = new SourceUsers(source);
 
-        return (await source.ReadAsync(status, stop)).Revision != revision ? "the source has accepted a write while it was frozen"
-            : await source.ReadUsersVersionAsync(stop) != report.UsersVersion ? "users have changed in the source while it was frozen"
-            : report.HasOldPasswords && !status.State.AcceptsOldPasswords ? OldPasswords
-            : null;
+        var (startedAt, copied) = (TimeProvider.System.GetTimestamp(), UsersVersion.Decode(report.UsersVersion));
+        var state = await source.ReadAsync(status, stop);
+        var (alarms, version) = (freeze.ListAlarmsAsync(status, state, stop), users.ReadVersionAsync(copied, stop));
+        var isRejecting = report.IsEtcd ? freeze.IsEtcdRejectingWritesAsync(stop) : Task.FromResult(true);
+        var learned = report.IsEtcd && substitute is null ? witness.LearnMembersAsync(stop) : Task.CompletedTask;
+        if (state.Revision != revision)
+            return "the source has accepted a write while it was frozen";
+        if (await alarms is not [var only] || only.MemberID != SourceFreeze.IdOf(status) || !await isRejecting)
+            return "the source's freeze has been lifted, or it has another alarm; disable jobs that disarm alarms";
+        if (await version != copied)
+            return "users have changed in the source while it was frozen";
+        if (report.HasOldPasswords && !status.State.AcceptsOldPasswords)
+            return OldPasswords;
+
+        await learned;
+        witness.NoteCheck(startedAt);
+        return null;
     }
 }

@@ -1,62 +1,112 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Grpc.Core;
+using Raft.Client.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
 namespace Raft.Agent.Following;
 
-/// <summary>Applies the source's revisions to the standby, whose own revision is the position.</summary>
+/// <summary>
+/// Applies the source's revisions to the standby, whose own revision is the position. The watch outlasts a failure of the standby, because
+/// a new one may find its first revision compacted.
+/// </summary>
 internal sealed class RevisionCopy(SourceCluster source, StandbyCluster standby, LeaseSync leases, UserSync users, Findings findings)
+    : IAsyncDisposable
 {
     public const string Activity = "copy the revisions";
 
-    /// <summary>The memory for revisions that wait while the standby restarts a member or elects a leader.</summary>
-    private const long QueueBytes = 64 << 20;
-
     private const int VerifiedKeys = 16;
 
-    /// <summary>Runs until the watch or a request fails.</summary>
-    public async Task RunAsync(StandbyStatus status, CancellationToken stop)
+    private volatile RevisionFeed? _feed;
+    private volatile bool _isVerified;
+    private volatile bool _isBusy;
+    private SourceChanges? _unapplied;
+
+    /// <summary>Whether the watch runs, and continues the standby's history. Any thread may read it.</summary>
+    public bool IsWatching => _feed is { IsConnected: true } && _isVerified;
+
+    /// <summary>Whether the standby has all that the watch has received. Any thread may read it.</summary>
+    public bool IsIdle => _feed?.Queue.IsEmpty != false && !_isBusy;
+
+    /// <summary>Continues the watch of an import.</summary>
+    public void Adopt(RevisionFeed feed) => (_feed, _isVerified) = (feed, true);
+
+    /// <summary>Runs until a request fails. The next call continues with that request.</summary>
+    public async Task RunAsync(CancellationToken stop)
     {
-        if (status.State.Divergence.Length > 0)
-            throw new StallException(status.State.Divergence);
+        var status = await standby.ReadAsync(stop);
+        while (status.State is { IsStandby: true, Divergence: "" })
+        {
+            var changes = _unapplied ??= await TakeAsync(status, stop);
+            try
+            {
+                status = await ApplyAsync(status, changes, stop);
+                (_unapplied, _isBusy) = (null, false);
+            }
+            catch (RpcException error) when (error.StatusCode == StatusCode.FailedPrecondition)
+            {
+                // A recovery has taken the standby back to an earlier revision.
+                await DisposeAsync();
+                throw;
+            }
 
-        var (state, position, queue) = (await source.ReadAsync(status, stop), status.Header.Revision, new RevisionQueue(QueueBytes));
+            if (_isVerified)
+                findings.NoteSuccess(Activity);
+        }
 
-        await users.RequireProtectionAsync(state, stop);
-        // Start with the last applied revision, to compare it. Also, older versions of etcd omit the deletions in a watch's first revision
-        // if they have compacted exactly that one.
-        await using var watch = new SourceWatch(source.Members.CurrentMember, state, position, queue);
-        await watch.Created.WaitAsync(stop);
+        await DisposeAsync();
+        if (status.State.Stall is { } divergence)
+            throw new StallException(divergence);
+    }
+
+    /// <summary>Ends the watch. <see cref="RunAsync"/> would start another one.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (_feed is { } feed)
+            await feed.DisposeAsync();
+        (_feed, _unapplied, _isVerified, _isBusy) = (null, null, false, false);
+    }
+
+    private async Task<SourceChanges> TakeAsync(StandbyStatus status, CancellationToken stop)
+    {
+        var feed = _feed ??= new(source, await source.ReadAsync(status, stop), status.Header.Revision, findings);
         try
         {
-            if (state.Revision == position)
-                NoteProgress();
-            while (status.State is { IsStandby: true, Divergence: "" })
-            {
-                var changes = await queue.TakeAsync(stop);
-                if (changes.Revisions.FirstOrDefault(part => part.Revision == position && !part.HasMore) is { } applied)
-                    await VerifyAsync(applied, stop);
-                if (changes.Revisions[^1].Revision == position)
-                    continue;
-                // etcd keeps a watch open even if it no longer admits the agent.
-                findings.ThrowIfStalled(except: Activity);
-
-                await leases.SendAsync(changes, async next => status = await standby.ApplyAsync(status, next, stop), stop);
-                if (status.Header.Revision > position)
-                    NoteProgress();
-            }
+            await feed.Queue.WaitAsync(stop);
+            _isBusy = true;
+            return feed.Queue.Take();
         }
-        finally
+        catch (Exception error) when (!stop.IsCancellationRequested)
         {
-            findings.IsWatching = false;
+            await DisposeAsync();
+            if (error is HistoryCompactedException)
+                throw new StallException($"{error.Message}; create a new standby, and keep more history in the source");
+            throw;
         }
     }
 
-    private void NoteProgress()
+    private async Task<StandbyStatus> ApplyAsync(StandbyStatus status, SourceChanges changes, CancellationToken stop)
     {
-        findings.IsWatching = true;
-        findings.NoteSuccess(Activity);
+        var position = status.Header.Revision;
+        if (changes.Revisions.Count == 0)
+        {
+            // The watch has a new connection. An idle source may have no event with which it could be verified.
+            _isVerified = _feed!.SourceRevision == position;
+            return status;
+        }
+
+        if (changes.Revisions.FirstOrDefault(part => part.Revision == position && !part.HasMore) is { } applied)
+            await VerifyAsync(applied, stop);
+        if (changes.Revisions[^1].Revision <= position)
+            return status;
+
+        await users.RequireProtectionAsync(status, stop);
+        await leases.AddToAsync(changes, stop);
+        status = await standby.ApplyAsync(status, changes, stop);
+        leases.NoteApplied(changes);
+        _isVerified |= status.Header.Revision > position;
+        return status;
     }
 
     /// <summary>A restored etcd keeps its cluster ID, and may already have passed the standby's revision with other writes.</summary>

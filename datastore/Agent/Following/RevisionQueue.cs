@@ -9,66 +9,74 @@ using Raft.Protocol.V1;
 namespace Raft.Agent.Following;
 
 /// <summary>
-/// Holds the revisions between the source's watch and the standby. A watcher that stops reading can be overtaken by a compaction. It has
-/// one writer and one reader.
+/// Holds the revisions between the source's watch and the standby, because a watcher that stops reading can be overtaken by a compaction.
+/// It has one writer and one reader.
 /// </summary>
-/// <param name="bytesMax">In memory, the writer waits beyond this size. With a file, it fails.</param>
-/// <param name="file">Holds the revisions instead of the memory. It only grows.</param>
-internal sealed class RevisionQueue(long bytesMax, FileStream? file = null)
+/// <param name="spool">Holds what exceeds the memory. Without it, the writer waits.</param>
+internal sealed class RevisionQueue(Spool? spool)
 {
     /// <summary>The size of a request, unless a single change is larger. Members accept this much beyond their request limit.</summary>
     public const int BatchBytes = 256 * 1024;
 
+    /// <summary>Suffices while the standby restarts a member or elects a leader.</summary>
+    private const long MemoryBytesMax = 64 << 20;
+
+    /// <summary>The memory for an entry, apart from its content.</summary>
+    private const int EntryBytes = 64;
+
     private static readonly TimeSpan FullDelay = TimeSpan.FromMilliseconds(20);
 
-    private readonly Channel<Entry> _entries = Channel.CreateUnbounded<Entry>(new() { SingleReader = true, SingleWriter = true });
-    private long _written;
-    private long _taken;
+    private readonly Channel<Entry> _entries = Channel.CreateUnbounded<Entry>(new() { SingleWriter = true });
+    private long _memoryBytes;
+    private long _lastRevision;
 
+    public bool IsEmpty => _entries.Reader.Count == 0;
+
+    private bool IsFull => Volatile.Read(ref _memoryBytes) > MemoryBytesMax;
+
+    /// <param name="part">A part without changes marks a new connection.</param>
     public async ValueTask AddAsync(SourceRevision part, CancellationToken stop)
     {
-        var bytes = part.ToByteArray();
-        if (file is not null && _written > bytesMax)
-            throw new AgentException(AgentFailureReason.InsufficientSpace, "The source's writes have filled the scratch directory.");
-        if (file is not null)
-            await RandomAccess.WriteAsync(file.SafeFileHandle, bytes, _written, stop);
-
-        _entries.Writer.TryWrite(new(file is null ? bytes : null, bytes.Length, part.Changes.Count));
-        _written += bytes.Length;
-        while (file is null && _written - Volatile.Read(ref _taken) > bytesMax)
+        while (spool is null && IsFull)
             await Task.Delay(FullDelay, stop);
+
+        var (bytes, isSpooled) = (part.ToByteArray(), spool is not null && IsFull);
+        if (isSpooled && !spool!.TryAdd(bytes))
+            throw new AgentException(AgentFailureReason.InsufficientSpace, "The source's writes have filled the scratch directory.");
+
+        // The revision that a new connection repeats is compared with the standby, which must have all earlier ones by then.
+        var startsBatch = part.Changes.Count == 0 || (part.Offset == 0 && part.Revision <= _lastRevision);
+        _lastRevision = Math.Max(_lastRevision, part.Revision);
+        Interlocked.Add(ref _memoryBytes, isSpooled ? 0 : EntryBytes + bytes.Length);
+        _entries.Writer.TryWrite(new(isSpooled ? null : bytes, bytes.Length, part.Changes.Count, startsBatch));
     }
 
     /// <summary>The reader gets the error after the remaining revisions.</summary>
     public void Fail(Exception error) => _entries.Writer.TryComplete(error);
 
-    public async Task<SourceChanges> TakeAsync(CancellationToken stop)
-    {
-        await _entries.Reader.WaitToReadAsync(stop);
-        return TryTake()!;
-    }
+    /// <summary>Waits until <see cref="Take"/> has a result.</summary>
+    public async Task WaitAsync(CancellationToken stop) => await _entries.Reader.WaitToReadAsync(stop);
 
-    /// <summary>Returns the revisions for one request, or null if none have arrived.</summary>
-    public SourceChanges? TryTake()
+    /// <summary>Returns the revisions for one request, or none for a new connection.</summary>
+    public SourceChanges Take()
     {
         var (batch, bytes, changes) = (new SourceChanges(), 0, 0);
-        while (_entries.Reader.TryPeek(out var entry)
-            && (changes == 0 || (bytes + entry.Length <= BatchBytes && changes + entry.Changes <= RequestShape.FewSourceChanges)))
+        while (_entries.Reader.TryPeek(out var entry) && (changes == 0 || Fits(entry)))
         {
             _entries.Reader.TryRead(out _);
-            batch.Revisions.Add(SourceRevision.Parser.ParseFrom(entry.Bytes ?? Read(entry.Length)));
-            Volatile.Write(ref _taken, _taken + entry.Length);
+            var content = entry.Bytes ?? spool!.Take(entry.Length);
+            Interlocked.Add(ref _memoryBytes, entry.Bytes is null ? 0 : -(EntryBytes + entry.Length));
+            if (entry.Changes == 0)
+                break;
+            batch.Revisions.Add(SourceRevision.Parser.ParseFrom(content));
             (bytes, changes) = (bytes + entry.Length, changes + entry.Changes);
         }
 
-        return changes > 0 ? batch : null;
+        return batch;
+
+        bool Fits(Entry entry) =>
+            !entry.StartsBatch && bytes + entry.Length <= BatchBytes && changes + entry.Changes <= RequestShape.FewSourceChanges;
     }
 
-    private byte[] Read(int length)
-    {
-        var bytes = new byte[length];
-        return RandomAccess.Read(file!.SafeFileHandle, bytes, _taken) == length ? bytes : throw new EndOfStreamException();
-    }
-
-    private readonly record struct Entry(byte[]? Bytes, int Length, int Changes);
+    private readonly record struct Entry(byte[]? Bytes, int Length, int Changes, bool StartsBatch);
 }

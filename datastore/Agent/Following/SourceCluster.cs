@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Runtime.CompilerServices;
 using Grpc.Core;
-using Raft.Agent.Mirroring;
+using Raft.AgentApi;
 using Raft.Client;
+using Raft.Client.Reading;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using AlarmAction = Raft.Protocol.Etcd.AlarmRequest.Types.AlarmAction;
 
 namespace Raft.Agent.Following;
 
@@ -18,54 +19,34 @@ internal sealed record SourceState(ResponseHeader Header, bool IsEtcd, StandbySt
 
     /// <summary>The operator of an earlier release would disarm the alarm that freezes etcd.</summary>
     public bool CanBeFrozen => IsEtcd || Own?.ClusterVersion >= ClusterVersion.Standby;
+
+    /// <summary>Requires that this is the cluster whose history the standby has.</summary>
+    /// <param name="standby">A status from before the read.</param>
+    public SourceState Require(StandbyStatus standby)
+    {
+        SourceCluster.RequireCluster(Header, standby.State.SourceClusterId);
+        return Revision >= standby.Header.Revision
+            ? this
+            : throw new StallException(
+                $"the source has returned to revision {Revision}, before {standby.Header.Revision}, so it was restored",
+                isDivergence: true);
+    }
 }
 
 /// <summary>The source of a standby: etcd, or this server. Thread-safe.</summary>
 internal sealed class SourceCluster(ClusterClient members) : IDisposable
 {
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The ID of the cluster that has turned out to be etcd.</summary>
     private ulong _etcdId;
 
-    private volatile List<MemberChannel> _advertised = [];
-
     public ClusterClient Members => members;
 
+    /// <summary>Whether the latest read has found etcd.</summary>
+    public bool IsEtcd => _etcdId != 0;
+
     public static CallOptions Options(CancellationToken stop) => new(deadline: DateTime.UtcNow + CallTimeout, cancellationToken: stop);
-
-    /// <summary>Reads the source, whichever cluster it is.</summary>
-    public async Task<SourceState> ReadAsync(CancellationToken stop)
-    {
-        if (_etcdId != 0 && await ReadHeaderAsync(stop) is var known && known.ClusterId == _etcdId)
-            return new(known, IsEtcd: true, Own: null);
-
-        try
-        {
-            var own = await members.CallAsync(member => new Standby.StandbyClient(member).StatusAsync(new(), Options(stop)));
-            return new(own.Header, IsEtcd: false, own);
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            var (header, isEtcd) = (await ReadHeaderAsync(stop), await IsEtcdAsync(stop));
-            _etcdId = isEtcd ? header.ClusterId : 0;
-            return new(header, isEtcd, Own: null);
-        }
-    }
-
-    /// <summary>Reads the source, and requires that it is the one whose history the standby has.</summary>
-    /// <param name="standby">A status from before this call.</param>
-    public async Task<SourceState> ReadAsync(StandbyStatus standby, CancellationToken stop)
-    {
-        var state = await ReadAsync(stop);
-        RequireCluster(state.Header, standby.State.SourceClusterId);
-        return state.Revision >= standby.Header.Revision
-            ? state
-            : throw new StallException(
-                $"the source has returned to revision {state.Revision}, before {standby.Header.Revision}, so it was restored",
-                isDivergence: true);
-    }
 
     public static void RequireCluster(ResponseHeader header, ulong expected)
     {
@@ -77,95 +58,105 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
         }
     }
 
-    /// <summary>Returns the alarms, and the freeze of this server as the alarm that would freeze etcd.</summary>
-    public async Task<List<AlarmMember>> ListAlarmsAsync(SourceState state, CancellationToken stop)
+    /// <summary>Explains why an import cannot begin.</summary>
+    public static AgentException Unusable(RpcException error)
     {
-        List<AlarmMember> alarms = [.. (await AlarmAsync(new() { Action = AlarmAction.Get }, stop)).Alarms];
-        if (state.Own is { State.IsFrozen: true } own)
-            alarms.Add(new() { Alarm = AlarmType.Corrupt, MemberID = own.State.FrozenBy });
-        return alarms;
+        var failure = error.ToFailure();
+        var remedy = failure.Reason == AgentFailureReason.MemberRejected
+            ? "Check the source's user and password. It needs the root role; without that, use the mirror"
+            : "Check the source's endpoints and certificates";
+        return new(AgentFailureReason.SourceUnusable, $"Cannot read the source. {failure.Message.TrimEnd('.')}. {remedy}.", error);
     }
 
-    /// <summary>etcd rejects all writes during a CORRUPT alarm. NOSPACE would permit deletes.</summary>
-    public Task FreezeAsync(SourceState state, ulong id, CancellationToken stop) => state.IsEtcd
-        ? AlarmAsync(new() { Action = AlarmAction.Activate, Alarm = AlarmType.Corrupt, MemberID = id }, stop)
-        : ChangeAsync(new() { ClusterId = state.Header.ClusterId, Freeze = id }, stop);
+    /// <summary>Sends a small request that is safe to repeat.</summary>
+    public Task<T> CallAsync<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call, CancellationToken stop) =>
+        members.CallAsync(member => call(member, Options(stop)));
 
-    public Task ReleaseAsync(SourceState state, ulong id, CancellationToken stop) => state.IsEtcd
-        ? AlarmAsync(new() { Action = AlarmAction.Deactivate, Alarm = AlarmType.Corrupt, MemberID = id }, stop)
-        : ChangeAsync(new() { ClusterId = state.Header.ClusterId, Release = id }, stop);
+    /// <summary>Reads the source, whichever cluster it is. The member that answers gets the later calls.</summary>
+    public Task<SourceState> ReadAsync(CancellationToken stop) => members.RaceAsync(member => ReadAsync(member, stop));
 
-    /// <summary>Tries a write without an effect. In etcd, disarming any alarm lifts the effect of all.</summary>
-    public async Task<bool> IsEtcdRejectingWritesAsync(CancellationToken stop)
+    public async Task<SourceState> ReadAsync(ulong clusterId, CancellationToken stop)
     {
+        var state = await ReadAsync(stop);
+        RequireCluster(state.Header, clusterId);
+        return state;
+    }
+
+    /// <inheritdoc cref="SourceState.Require"/>
+    public async Task<SourceState> ReadAsync(StandbyStatus standby, CancellationToken stop) => (await ReadAsync(stop)).Require(standby);
+
+    /// <summary>Reads one member.</summary>
+    public async Task<SourceState> ReadAsync(CallInvoker member, CancellationToken stop)
+    {
+        if (IsEtcd && await KeyRange.All.ReadHeaderAsync(member, Options(stop)) is var known && known.ClusterId == _etcdId)
+            return new(known, IsEtcd: true, Own: null);
+
         try
         {
-            await new Lease.LeaseClient(members).LeaseRevokeAsync(new() { ID = 0 }, Options(stop));
-            return false;
-        }
-        catch (RpcException error) when (error.StatusCode is StatusCode.DataLoss or StatusCode.NotFound)
-        {
-            return error.StatusCode == StatusCode.DataLoss;
-        }
-    }
-
-    /// <summary>Remembers the URLs that the members advertise, because the given endpoints may omit members.</summary>
-    public async Task LearnMembersAsync(CancellationToken stop)
-    {
-        var listed = await members.CallAsync(member => new Cluster.ClusterClient(member).MemberListAsync(new(), Options(stop)));
-        var given = members.CurrentMember;
-        _advertised =
-        [
-            .. from url in listed.Members.SelectMany(static member => member.ClientURLs).Select(MemberChannel.ParseUrl)
-               where url is not null && (given.Url.IsLoopback || !(url.IsLoopback || url.Host is "0.0.0.0" or "[::]"))
-               select given with { Url = url, Address = null },
-        ];
-    }
-
-    /// <summary>Returns the URL of a member of the source that still responds, or null. That none does proves nothing.</summary>
-    public async Task<Uri?> FindRunningMemberAsync(ulong clusterId, CancellationToken stop)
-    {
-        var found = await Task.WhenAll(members.Members.Concat(_advertised).DistinctBy(static one => one.Url).Select(async member =>
-        {
-            using var channel = (member with { Login = null }).Open();
-            try
-            {
-                var status = await new Maintenance.MaintenanceClient(channel)
-                    .StatusAsync(new(), deadline: DateTime.UtcNow + ProbeTimeout, cancellationToken: stop);
-                return status.Header.ClusterId == clusterId ? member.Url : null;
-            }
-            catch (RpcException error) when (!stop.IsCancellationRequested)
-            {
-                return error.IsMemberDown() ? null : member.Url;
-            }
-        }));
-        return found.FirstOrDefault(static url => url is not null);
-    }
-
-    /// <summary>Identifies the state of the users and roles. It is 0 for etcd 3.4, which does not tell.</summary>
-    public async Task<ulong> ReadUsersVersionAsync(CancellationToken stop)
-    {
-        try
-        {
-            var status = await members.CallAsync(member => new Auth.AuthClient(member).AuthStatusAsync(new(), Options(stop)));
-            return (status.AuthRevision << 1) | (status.Enabled ? 1UL : 0);
+            var own = await new Standby.StandbyClient(member).StatusAsync(new(), Options(stop));
+            _etcdId = 0;
+            return new(own.Header, IsEtcd: false, own);
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
         {
-            return 0;
+            var (header, isEtcd) = (await KeyRange.All.ReadHeaderAsync(member, Options(stop)), await IsEtcdAsync(member, stop));
+            _etcdId = isEtcd ? header.ClusterId : 0;
+            return new(header, isEtcd, Own: null);
+        }
+    }
+
+    public Task<StatusResponse> ReadMemberStatusAsync(CancellationToken stop) =>
+        CallAsync(static (member, options) => new Maintenance.MaintenanceClient(member).StatusAsync(new(), options), stop);
+
+    /// <summary>A large snapshot can take long to begin, so silence is a failure only if the member fails a read too.</summary>
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadSnapshotAsync(
+        CallInvoker member, [EnumeratorCancellation] CancellationToken stop)
+    {
+        using var call = new Maintenance.MaintenanceClient(member).Snapshot(new(), cancellationToken: stop);
+        while (true)
+        {
+            var next = call.ResponseStream.MoveNext(stop);
+            while (!await EndsInTimeAsync(next))
+                await ReadAsync(member, stop);
+            if (!await next)
+                yield break;
+            yield return call.ResponseStream.Current.Blob.Memory;
+        }
+
+        static async Task<bool> EndsInTimeAsync(Task task)
+        {
+            await task.WaitAsync(CallTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return task.IsCompleted;
+        }
+    }
+
+    /// <summary>Returns the revision up to which the source has compacted its history, if that is beyond the given one.</summary>
+    public async Task<long?> FindCompactionAsync(long revision, CancellationToken stop)
+    {
+        try
+        {
+            // etcd would read its whole history for a watch from a revision that it still has.
+            var probe = new RangeRequest { Key = KeyRange.All.Start, Revision = revision, Serializable = true };
+            await CallAsync((member, options) => new KV.KVClient(member).RangeAsync(probe, options), stop);
+            return null;
+        }
+        catch (RpcException error) when (error.IsCompacted())
+        {
+            using var watch = new Watch.WatchClient(members).Watch(Options(stop));
+            var create = new WatchCreateRequest { Key = KeyRange.All.Start, StartRevision = revision };
+            await watch.RequestStream.WriteAsync(new() { CreateRequest = create }, stop);
+            var refusal = await watch.ResponseStream.ReadAllAsync(stop).FirstAsync(static response => response.Canceled, stop);
+            return refusal.CompactRevision > 0 ? refusal.CompactRevision : null;
         }
     }
 
     public void Dispose() => members.Dispose();
 
-    private async Task<ResponseHeader> ReadHeaderAsync(CancellationToken stop) => (await members.CallAsync(
-        member => new KV.KVClient(member).RangeAsync(new() { Key = MirroredRange.All.Start, CountOnly = true }, Options(stop)))).Header;
-
-    private async Task<bool> IsEtcdAsync(CancellationToken stop)
+    private static async Task<bool> IsEtcdAsync(CallInvoker member, CancellationToken stop)
     {
         try
         {
-            using var call = new MemberStatus.MemberStatusClient(members).Watch(new() { Once = true }, Options(stop));
+            using var call = new MemberStatus.MemberStatusClient(member).Watch(new() { Once = true }, Options(stop));
             await call.ResponseStream.MoveNext(stop);
             return false;
         }
@@ -174,10 +165,4 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
             return true;
         }
     }
-
-    private Task<AlarmResponse> AlarmAsync(AlarmRequest request, CancellationToken stop) =>
-        members.CallAsync(member => new Maintenance.MaintenanceClient(member).AlarmAsync(request, Options(stop)));
-
-    private Task<StandbyStatus> ChangeAsync(StandbyChange change, CancellationToken stop) =>
-        members.CallAsync(member => new Standby.StandbyClient(member).ChangeAsync(change, Options(stop)));
 }

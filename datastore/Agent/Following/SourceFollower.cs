@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
-using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
 using Raft.Protocol.Etcd;
@@ -11,180 +10,192 @@ using static Raft.Protocol.V1.StandbyState.Types;
 namespace Raft.Agent.Following;
 
 /// <summary>Runs a <see cref="FollowTask"/>. Each activity is a loop of its own, so that a slow or failing one delays no other.</summary>
-internal sealed class SourceFollower(SourceCluster source, StandbyCluster standby, Findings findings, ILogger logger)
+internal sealed class SourceFollower(StandbyLink link, StandbyStatus first, ILogger logger)
 {
+    private const string ReachActivity = "reach the standby";
+    private const string ObserveActivity = "observe etcd";
+
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(5);
 
+    private readonly Findings _findings = link.Findings;
+
+    /// <summary>The latest status. Only the loop of the promotion waits for it, so the others continue during an outage.</summary>
+    private volatile StandbyStatus _status = first;
+
     /// <summary>For a Deployment, whose container must not exit.</summary>
     public static async Task RunUntilStoppedAsync(FollowTask task, ILogger logger, CancellationToken stop)
     {
-        while (true)
+        var retry = new Retry
         {
-            try
-            {
-                await RunAsync(task, logger, stop);
-                await Task.Delay(Timeout.Infinite, stop);
-            }
-            catch (Exception error) when (!stop.IsCancellationRequested)
-            {
-                logger.LogWarning("Cannot follow; retrying in {Delay}: {Error}", Long, error.ToFailure().Message);
-                await Task.Delay(Long, stop);
-            }
+            Applies = static _ => true,
+            DelayMax = Long,
+            OnFailure = error => logger.LogWarning("Cannot follow, and trying again: {Error}", error.ToFailure().Message),
+        };
+        await retry.RunAsync(AttemptAsync, stop);
+        await Task.Delay(Timeout.Infinite, stop);
+
+        async Task AttemptAsync()
+        {
+            await using var link = new StandbyLink(task, logger);
+            await new SourceFollower(link, await AwaitStandbyAsync(link, stop), logger).RunAsync(stop);
         }
     }
 
-    /// <summary>Runs until the standby has been promoted. Fails only if it is none, or rejects the agent's login.</summary>
-    public static async Task<StandbyStatus> RunAsync(FollowTask task, ILogger logger, CancellationToken stop)
+    /// <summary>Waits until the standby responds. Fails if it is none, or rejects the agent's login.</summary>
+    public static async Task<StandbyStatus> AwaitStandbyAsync(StandbyLink link, CancellationToken stop)
     {
-        using var source = new SourceCluster(task.Source.OpenAll(task.SourceUserDirectory));
-        using var standby = new StandbyCluster(task.Standby.OpenAll());
-        var status = await AwaitStatusAsync(standby, new Findings(new(), logger), stop);
-        if (status.State.IsStandby)
-        {
-            logger.LogInformation("Following the source from revision {Revision}", status.Header.Revision);
-            status = await new SourceFollower(source, standby, new(status.State.Report, logger), logger).FollowAsync(stop);
-        }
-
-        logger.LogInformation("The cluster was promoted at revision {Revision}", status.State.PromotedRevision);
-        return status;
+        var status = await link.Findings.RetryOf(ReachActivity).RunAsync(() => link.Standby.ReadAsync(stop), stop);
+        link.Findings.NoteSuccess(ReachActivity);
+        link.Findings.Continue(status.State.Report ?? new());
+        return status.State.Phase != Phase.None
+            ? status
+            : throw new AgentException(
+                AgentFailureReason.InvalidTask,
+                "The cluster is not a standby, and was not changed. Only members with empty data directories and "
+                + "--initial-cluster-state=await can become one.");
     }
 
-    /// <summary>Waits until the standby responds.</summary>
-    public static async Task<StandbyStatus> AwaitStatusAsync(StandbyCluster standby, Findings findings, CancellationToken stop)
+    /// <summary>Runs until the standby has been promoted.</summary>
+    public async Task<StandbyStatus> RunAsync(CancellationToken stop)
     {
-        const string Activity = "reach the standby";
-        while (true)
+        if (_status.State.IsStandby)
         {
-            try
-            {
-                var status = await standby.ReadAsync(stop);
-                findings.NoteSuccess(Activity);
-                return status.State.Phase != Phase.None
-                    ? status
-                    : throw new AgentException(
-                        AgentFailureReason.InvalidTask,
-                        "The cluster is not a standby, and was not changed. Only members with empty data directories and "
-                        + "--initial-cluster-state=await can become one.");
-            }
-            catch (RpcException error) when (error.IsTemporary())
-            {
-                findings.NoteFailure(Activity, error);
-                await Task.Delay(SampleInterval, stop);
-            }
-        }
-    }
+            logger.LogInformation("Following the source from revision {Revision}", _status.Header.Revision);
+            using var witness = new FreezeWitness(link.Source);
+            var comparison = new BackgroundComparison(link, logger);
+            var steps = new PromotionSteps(link, comparison, witness, logger);
 
-    private async Task<StandbyStatus> FollowAsync(CancellationToken stop)
-    {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        using var users = new UserSync(source, standby, findings, logger);
-        var (leases, comparison) = (new LeaseSync(source, standby), new BackgroundComparison(source, standby, findings, logger));
-        var copy = new RevisionCopy(source, standby, leases, users, findings);
-        var token = ended.Token;
-        Task[] activities =
-        [
-            RepeatAsync("report", Second, status => ReportAsync(status, token), token),
-            RepeatAsync(RevisionCopy.Activity, SampleInterval, status => copy.RunAsync(status, token), token),
-            RepeatAsync("read the source", SampleInterval, status => SampleAsync(status, token), token),
-            RepeatAsync("compare the keys", Second, WhileWatching(status => comparison.RunAsync(status, token)), token),
-            RepeatAsync("copy the users", Second, WhileWatching(status => users.RunAsync(status, token)), token),
-            RepeatAsync("copy the leases", Long, WhileWatching(status => leases.RunAsync(status, checksTtls: false, token)), token),
-            RepeatAsync("compact the standby", Long, WhileWatching(status => CompactAsync(status, token)), token),
-        ];
-        try
-        {
-            return await AdvancePromotionsAsync(new(source, standby, leases, users, comparison, findings, logger), token);
+            // Already the first report must say that this agent has not watched a frozen etcd.
+            await TryAsync(ObserveActivity, () => steps.ObserveEtcdAsync(_status, stop), stop);
+            Func<CancellationToken, Task>[] activities =
+            [
+                Repeat("report", Second, ReportAsync),
+                Repeat(RevisionCopy.Activity, SampleInterval, (_, ended) => link.Revisions.RunAsync(ended)),
+                Repeat("read the source", SampleInterval, SampleAsync),
+                Repeat(ObserveActivity, SampleInterval, steps.ObserveEtcdAsync),
+                Repeat("compare the keys", Second, WhileWatching(comparison.RunAsync)),
+                Repeat("copy the users", Long, WhileWatching((status, ended) => link.Users.RunAsync(status, isFinal: false, ended))),
+                Repeat("copy the leases", Long, WhileWatching((status, ended) => link.Leases.RunAsync(status, LeaseScope.New, ended))),
+                Repeat("compact the standby", Long, WhileWatching(CompactAsync)),
+            ];
+            await Together.RunAsync(ended => AdvancePromotionsAsync(steps, ended), activities, stop);
         }
-        finally
-        {
-            await ended.CancelAsync();
-            await Task.WhenAll(activities).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+
+        logger.LogInformation("The cluster was promoted at revision {Revision}", _status.State.PromotedRevision);
+        return _status;
     }
 
     /// <summary>A source that has been replaced must not change the copy. During a freeze, the promotion does this work.</summary>
-    private Func<StandbyStatus, Task> WhileWatching(Func<StandbyStatus, Task> runAsync) =>
-        status => findings.IsWatching && status.State.Phase < Phase.Freezing ? runAsync(status) : Task.CompletedTask;
+    private Func<StandbyStatus, CancellationToken, Task> WhileWatching(Func<StandbyStatus, CancellationToken, Task> runAsync) =>
+        (status, stop) => link.Revisions.IsWatching && status.State.Phase < Phase.Freezing ? runAsync(status, stop) : Task.CompletedTask;
 
-    private async Task RepeatAsync(string activity, TimeSpan interval, Func<StandbyStatus, Task> runAsync, CancellationToken stop)
-    {
-        while (true)
+    private Func<CancellationToken, Task> Repeat(
+        string activity, TimeSpan interval, Func<StandbyStatus, CancellationToken, Task> runAsync) =>
+        async stop =>
         {
-            var status = await AwaitStatusAsync(standby, findings, stop);
-            var error = status.State.IsStandby ? await TryAsync(activity, () => runAsync(status), stop) : null;
-            await Task.Delay(error is StallException ? Long : interval, stop);
-        }
-    }
+            while (true)
+            {
+                var error = await TryAsync(activity, () => runAsync(_status, stop), stop);
+
+                // A new watch can make etcd scan its history, which is wasted while the stall lasts.
+                await Task.Delay(error is StallException && activity == RevisionCopy.Activity ? Long : interval, stop);
+            }
+        };
 
     private async Task<Exception?> TryAsync(string activity, Func<Task> runAsync, CancellationToken stop)
     {
         try
         {
             await runAsync();
-            findings.NoteSuccess(activity);
+            _findings.NoteSuccess(activity);
             return null;
         }
         catch (Exception error)
         {
-            if (!stop.IsCancellationRequested)
-                findings.NoteFailure(activity, error);
+            if (!stop.IsCancellationRequested && _status.State.IsStandby)
+                _findings.NoteFailure(activity, error);
             return error;
         }
     }
 
     /// <summary>Runs the step for the current phase, and interrupts it when that changes. It may wait for a stopped source.</summary>
-    private async Task<StandbyStatus> AdvancePromotionsAsync(PromotionSteps steps, CancellationToken stop)
+    private async Task AdvancePromotionsAsync(PromotionSteps steps, CancellationToken stop)
     {
-        var status = await AwaitStatusAsync(standby, findings, stop);
-        while (status.State.IsStandby)
+        while (_status is { State.IsStandby: true } basis)
         {
-            var basis = status;
+            var (stepInterval, pollInterval) = basis.State.IsPromoting ? (SampleInterval, Short) : (Second, SampleInterval);
+            var activity = basis.State.IsPromoting ? "advance the promotion" : "check the source's alarms";
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
             var step = Task.WhenAll(
-                TryAsync("advance the promotion", () => steps.RunAsync(basis, ended.Token), ended.Token),
-                Task.Delay(basis.State.IsPromoting ? SampleInterval : Second, ended.Token));
+                TryAsync(activity, () => steps.RunAsync(basis, ended.Token), ended.Token), Task.Delay(stepInterval, ended.Token));
             try
             {
                 do
                 {
-                    await Task.Delay(basis.State.IsPromoting ? Short : SampleInterval, stop);
-                    status = await AwaitStatusAsync(standby, findings, stop);
+                    await Task.Delay(pollInterval, stop);
+                    await RefreshStatusAsync(stop);
                 }
-                while (!step.IsCompleted && (status.State.Phase, status.State.Attempt) == (basis.State.Phase, basis.State.Attempt));
+                while (!step.IsCompleted && (_status.State.Phase, _status.State.Attempt) == (basis.State.Phase, basis.State.Attempt));
             }
             finally
             {
                 await ended.CancelAsync();
                 await step.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-        }
 
-        return status;
+            if (_status.State.IsPromoting != basis.State.IsPromoting)
+                _findings.Forget(activity);
+        }
     }
 
-    private Task<StandbyStatus> ReportAsync(StandbyStatus status, CancellationToken stop) =>
-        standby.ChangeAsync(status, new() { Report = findings.TakeReport(status) }, stop);
+    /// <summary>Even a rejected login does not end the agent, which would lose its watch.</summary>
+    private async Task RefreshStatusAsync(CancellationToken stop)
+    {
+        var retry = _findings.RetryOf(ReachActivity) with { Applies = static error => error is RpcException, DelayMax = SampleInterval };
+        _status = await retry.RunAsync(() => link.Standby.ReadAsync(stop), stop);
+        _findings.NoteSuccess(ReachActivity);
+    }
+
+    private async Task ReportAsync(StandbyStatus _, CancellationToken stop)
+    {
+        var current = await link.Standby.ReadAsync(stop);
+        if (current.State.IsStandby)
+            await link.Standby.ChangeAsync(current, new() { Report = _findings.TakeReport(current) }, stop);
+    }
 
     private async Task SampleAsync(StandbyStatus status, CancellationToken stop)
     {
         var askedAt = TimeProvider.System.GetTimestamp();
-        findings.NoteSource(await source.ReadAsync(status, stop), askedAt);
+        SourceState state;
+        try
+        {
+            state = await link.Source.ReadAsync(stop);
+        }
+        catch (RpcException error) when (error.IsDenied())
+        {
+            _findings.NoteContact();
+            throw;
+        }
+
+        // Even a cluster that the standby cannot follow may be the one that the clients use.
+        _findings.NoteContact();
+        _findings.NoteSource(state.Require(status), currentAt: link.Revisions.IsWatching ? askedAt : null);
     }
 
     /// <summary>Keeps the same history as the source, so that the standby needs as much space, and serves the same watchers.</summary>
     private async Task CompactAsync(StandbyStatus status, CancellationToken stop)
     {
-        await source.ReadAsync(status, stop);
-        if (await SourceWatch.FindCompactionAsync(source.Members, Math.Max(1, status.CompactedRevision), stop) is not { } compacted)
+        await link.Source.ReadAsync(status, stop);
+        if (await link.Source.FindCompactionAsync(Math.Max(1, status.CompactedRevision), stop) is not { } compacted)
             return;
 
         try
         {
             var request = new CompactionRequest { Revision = Math.Min(compacted, status.Header.Revision) };
-            await standby.Members.CallAsync(member => new KV.KVClient(member).CompactAsync(request, StandbyCluster.Options(stop)));
+            await link.Standby.Members.CallAsync(member => new KV.KVClient(member).CompactAsync(request, StandbyCluster.Options(stop)));
         }
         catch (RpcException error) when (error.IsCompacted())
         {

@@ -9,15 +9,15 @@ namespace Raft.Agent.Members;
 /// <summary>Turns the members in a task into connections.</summary>
 internal static class MemberChannels
 {
-    /// <param name="userDirectory">A directory with the files <c>username</c> and <c>password</c>.</param>
-    public static GrpcChannel Open(this MemberAccess access, AgentEndpoint endpoint, string? userDirectory = null) =>
-        Describe(access, endpoint, CreateLogin(access, userDirectory)).Open();
+    public static GrpcChannel Open(this MemberAccess access, AgentEndpoint endpoint) =>
+        Describe(access, endpoint, CreateLogin(access, directory: null)).Open();
 
-    public static ClusterClient OpenAll(this MemberAccess access, string? userDirectory = null)
-    {
-        var login = CreateLogin(access, userDirectory);
-        return new([.. access.Endpoints.Select(endpoint => Describe(access, endpoint, login))]);
-    }
+    /// <param name="userDirectory">A directory with the files <c>username</c> and <c>password</c>.</param>
+    public static ClusterClient OpenAll(this MemberAccess access, string? userDirectory = null) =>
+        access.OpenAllWith(CreateLogin(access, userDirectory));
+
+    public static ClusterClient OpenAllWith(this MemberAccess access, PasswordLogin? login) =>
+        new([.. access.Endpoints.Select(endpoint => Describe(access, endpoint, login))]);
 
     private static MemberChannel Describe(MemberAccess access, AgentEndpoint endpoint, PasswordLogin? login) =>
         MemberChannel.ParseUrl(endpoint.Url) is { } url

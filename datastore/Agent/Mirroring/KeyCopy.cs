@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Agent.Members;
+using Raft.Client.Reading;
 using Pair = Raft.Protocol.Etcd.KeyValue;
 
 namespace Raft.Agent.Mirroring;
@@ -12,33 +14,35 @@ namespace Raft.Agent.Mirroring;
 /// Each page is read at the source's current revision, so compactions do not disturb the copy. After each page, the watch brings all keys
 /// to that revision. The target therefore ends with the source's state at the revision of the last page.
 /// </remarks>
-internal sealed class KeyCopy(MirrorConnection source, MirrorConnection target, MirrorWriter writer, ChangeFollower changes)
+internal sealed class KeyCopy(ClusterCalls source, ClusterCalls target, MirrorWriter writer, ChangeFollower changes)
 {
     /// <param name="onPair">Called for each key of the source.</param>
     /// <returns>False if a compaction has overtaken the watch.</returns>
-    public async Task<bool> RunAsync(MirroredRange range, Action<Pair>? onPair, CancellationToken cancellationToken)
+    public async Task<bool> RunAsync(KeyRange range, Action<Pair>? onPair)
     {
         // The watch must exist before the first page is read, so that it reports every later change.
-        if (!await changes.FollowAsync(until: 0, cancellationToken))
+        if (!await changes.FollowAsync(until: 0))
             return false;
 
-        var start = MirroredRange.All.Start;
+        var start = KeyRange.All.Start;
         await foreach (var page in source.ReadPagesAsync(range))
         {
-            var end = page.More ? MirroredRange.After(page.Kvs[^1].Key) : MirroredRange.All.End;
-            var pairs = page.Kvs.Where(static pair => pair.Key != MirrorCheckpoint.Key).ToAsyncEnumerable();
-            await foreach (var (wanted, existing) in KeyComparison.AlignAsync(pairs, target.ReadRangeAsync(new(start, end))))
+            var end = page.More ? KeyRange.After(page.Kvs[^1].Key) : KeyRange.All.End;
+            var (pairs, own) = (page.Kvs.ToAsyncEnumerable().Where(IsData), target.ReadRangeAsync(new(start, end)).Where(IsData));
+            await foreach (var (wanted, existing) in KeyComparison.AlignAsync(pairs, own))
                 await CopyAsync(wanted, existing, onPair);
 
             // The watch may change the same keys, and the next page is compared with the result.
             await writer.CommitAsync();
-            if (!await changes.FollowAsync(until: page.Header.Revision, cancellationToken))
+            if (!await changes.FollowAsync(until: page.Header.Revision))
                 return false;
             start = end;
         }
 
         return true;
     }
+
+    private static bool IsData(Pair pair) => pair.Key != MirrorCheckpoint.Key;
 
     private async Task CopyAsync(Pair? wanted, Pair? existing, Action<Pair>? onPair)
     {

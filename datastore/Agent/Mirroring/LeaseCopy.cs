@@ -2,6 +2,7 @@
 
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.Agent.Members;
 using Raft.Protocol.Etcd;
 using Pair = Raft.Protocol.Etcd.KeyValue;
 
@@ -12,7 +13,7 @@ namespace Raft.Agent.Mirroring;
 /// Leases are copied at the end of the cutover. Until then, clients renew them only in the source, so copies would expire and delete
 /// keys whenever the mirror is down. Each lease starts with its full TTL, because the granted TTL also determines all later renewals.
 /// </remarks>
-internal sealed class LeaseCopy(MirrorConnection source, MirrorConnection target)
+internal sealed class LeaseCopy(ClusterCalls source, ClusterCalls target)
 {
     private const int ConcurrentLeases = 64;
 

@@ -1,16 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Agent.Members;
 using Raft.AgentApi;
+using Raft.Client;
+using Raft.Client.Reading;
+using Raft.Protocol.Etcd;
 using Pair = Raft.Protocol.Etcd.KeyValue;
 
 namespace Raft.Agent.Mirroring;
 
 /// <summary>Runs the mirror from the target's checkpoint until the cutover is complete or a call fails.</summary>
+/// <param name="members">The source's members, for the watch.</param>
 internal sealed class MirrorAttempt(
-    MirrorTask task, MirrorConnection source, MirrorConnection target, Action<MirrorProgress> report, ILogger logger)
+    MirrorTask task, ClusterClient members, ClusterCalls source, ClusterCalls target, Action<MirrorProgress> report, ILogger logger)
 {
+    /// <summary>The watch bridges an election. After a longer failure, the attempt ends, so that the user learns of it.</summary>
+    private static readonly Retry WatchRetry = new() { Patience = TimeSpan.FromSeconds(5) };
+
     private readonly string _prefix = task.Prefix ?? "";
-    private readonly MirroredRange _range = MirroredRange.FromPrefix(task.Prefix ?? "");
+    private readonly KeyRange _range = KeyRange.FromPrefix(task.Prefix ?? "");
 
     public async Task<MirrorProgress> RunAsync(CancellationToken cancellationToken)
     {
@@ -21,10 +29,10 @@ internal sealed class MirrorAttempt(
         var needsCopy = task.Cutover || !writer.Checkpoint.IsCopied || writer.Checkpoint.Prefix != _prefix;
         for (; ; needsCopy = true)
         {
-            var revision = await ReadSourceRevisionAsync(writer.Checkpoint);
+            var revision = (await ReadSourceAsync(writer.Checkpoint, cancellationToken)).Revision;
             var leases = task.Cutover ? new LeaseCopy(source, target) : null;
             if (await FollowAsync(writer, needsCopy ? revision : null, leases, cancellationToken))
-                return await CutOverAsync(writer, leases!);
+                return await CutOverAsync(writer, leases!, cancellationToken);
 
             logger.LogWarning("The source has compacted revision {Revision}; comparing all keys again", writer.Checkpoint.Revision);
         }
@@ -39,14 +47,14 @@ internal sealed class MirrorAttempt(
         };
 
     private async Task<MirrorCheckpoint> CreateCheckpointAsync() =>
-        new(MirrorCheckpoint.CurrentVersion, (await source.ReadHeaderAsync(_range)).ClusterId, _prefix);
+        new(MirrorCheckpoint.CurrentVersion, (await _range.ReadHeaderAsync(source.Invoker, source.Options)).ClusterId, _prefix);
 
     /// <summary>Rejects a source that has been replaced or reset, because the target may then hold the only copy of the data.</summary>
-    private async Task<long> ReadSourceRevisionAsync(MirrorCheckpoint checkpoint)
+    private async Task<ResponseHeader> ReadSourceAsync(MirrorCheckpoint checkpoint, CancellationToken stop)
     {
-        var header = await source.ReadHeaderAsync(_range);
+        var header = await members.RaceAsync(member => _range.ReadHeaderAsync(member, source.Options.WithCancellationToken(stop)));
         return header.ClusterId == checkpoint.SourceClusterId && header.Revision >= checkpoint.Revision
-            ? header.Revision
+            ? header
             : throw new AgentException(
                 AgentFailureReason.MemberRejected,
                 $"The source is cluster {header.ClusterId:x} at revision {header.Revision}, but the target mirrors cluster "
@@ -70,18 +78,30 @@ internal sealed class MirrorAttempt(
         }
 
         Action<Pair>? onPair = leases is null ? null : leases.SetKey;
-        using var changes = new ChangeFollower(source, _range, writer, current => report(GetProgress(writer.Checkpoint, current)), onPair);
+
+        // A copy needs no history, and starts at the current revision: etcd takes up to 100 ms to serve a watch of earlier revisions, and
+        // a compaction can overtake it meanwhile. Otherwise, the watch starts as it resumes, at the last applied revision.
+        var from = writer.Checkpoint.IsCopied ? writer.Checkpoint.Revision : 0;
+        await using var watch = new RevisionWatch(members, _range, from, ReportAsync, cancellationToken) { Retry = WatchRetry };
+        var changes = new ChangeFollower(watch, writer, onPair);
         if (copyFrom is not null)
         {
-            if (!await new KeyCopy(source, target, writer, changes).RunAsync(_range, onPair, cancellationToken))
+            if (!await new KeyCopy(source, target, writer, changes).RunAsync(_range, onPair))
                 return false;
             await writer.CommitAsync(writer.Checkpoint with { Prefix = _prefix, IsCopied = true });
         }
 
-        return task.Cutover || await changes.FollowAsync(long.MaxValue, cancellationToken);
+        return task.Cutover || await changes.FollowAsync(until: null);
+
+        async Task<ResponseHeader> ReportAsync(CancellationToken stop)
+        {
+            var header = await ReadSourceAsync(writer.Checkpoint, stop);
+            report(GetProgress(writer.Checkpoint, header.Revision));
+            return header;
+        }
     }
 
-    private async Task<MirrorProgress> CutOverAsync(MirrorWriter writer, LeaseCopy leases)
+    private async Task<MirrorProgress> CutOverAsync(MirrorWriter writer, LeaseCopy leases, CancellationToken cancellationToken)
     {
         var revision = writer.Checkpoint.Revision;
         logger.LogInformation("Cutting over at revision {Revision}", revision);
@@ -96,7 +116,7 @@ internal sealed class MirrorAttempt(
         await writer.CommitAsync(writer.Checkpoint with { IsFinishing = true });
         if (await leases.RunAsync(writer) is > 0 and var deleted)
             warnings.Add($"Leases ended in the source during the cutover; number of deleted keys: {deleted}.");
-        var latest = await ReadSourceRevisionAsync(writer.Checkpoint);
+        var latest = (await ReadSourceAsync(writer.Checkpoint, cancellationToken)).Revision;
         if (latest > revision)
             warnings.Add($"The source changed during the cutover; its revisions {revision + 1} to {latest} were not copied.");
 

@@ -2,8 +2,10 @@
 
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
+using Raft.Client.Reading;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -34,7 +36,7 @@ internal sealed class MirrorWriter
     /// </summary>
     public const int BytesMax = RequestValidator.DefaultMaxRequestBytes - (8 * 1024);
 
-    private readonly MirrorConnection _target;
+    private readonly ClusterCalls _target;
     private readonly OrderedDictionary<ByteString, RequestOp> _writes = [];
     private long _bytes;
     private MirrorCheckpoint _pending;
@@ -42,14 +44,14 @@ internal sealed class MirrorWriter
     /// <summary>The target revision at which the checkpoint was last written.</summary>
     private long _fence;
 
-    private MirrorWriter(MirrorConnection target, MirrorCheckpoint checkpoint, long fence) =>
+    private MirrorWriter(ClusterCalls target, MirrorCheckpoint checkpoint, long fence) =>
         (_target, _pending, Checkpoint, _fence) = (target, checkpoint, checkpoint, fence);
 
     /// <summary>The last committed checkpoint.</summary>
     public MirrorCheckpoint Checkpoint { get; private set; }
 
     /// <summary>Resumes from the target's checkpoint, or creates one in an empty target. Returns null after the cutover.</summary>
-    public static async Task<MirrorWriter?> OpenAsync(MirrorConnection target, Func<Task<MirrorCheckpoint>> createAsync)
+    public static async Task<MirrorWriter?> OpenAsync(ClusterCalls target, Func<Task<MirrorCheckpoint>> createAsync)
     {
         var found = await target.Keys.RangeAsync(new() { Key = MirrorCheckpoint.Key }, target.Options);
         if (found.Kvs is [var stored])
@@ -63,7 +65,7 @@ internal sealed class MirrorWriter
             return null;
 
         var checkpoint = await createAsync() with { TargetRevision = found.Header.Revision + 1 };
-        var isEmpty = new Compare { Key = MirroredRange.All.Start, RangeEnd = MirroredRange.All.End, Version = 0 };
+        var isEmpty = new Compare { Key = KeyRange.All.Start, RangeEnd = KeyRange.All.End, Version = 0 };
         var created = await target.Keys.TxnAsync(
             new() { Compare = { isEmpty }, Success = { Put(MirrorCheckpoint.Key, checkpoint.Encode()) } }, target.Options);
         return created.Succeeded

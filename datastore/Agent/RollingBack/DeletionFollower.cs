@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Grpc.Core;
 using Raft.AgentApi;
-using Raft.Protocol.Etcd;
+using Raft.Client.Reading;
 
 namespace Raft.Agent.RollingBack;
 
@@ -12,6 +11,8 @@ namespace Raft.Agent.RollingBack;
 /// </summary>
 internal sealed class DeletionFollower(LiveCluster cluster, ScratchTables tables, CancellationToken cancellationToken)
 {
+    private const int PartBytes = 1024 * 1024;
+
     /// <summary>The revision up to which all relevant deletions have been recorded.</summary>
     public long Covered { get; set; }
 
@@ -26,58 +27,31 @@ internal sealed class DeletionFollower(LiveCluster cluster, ScratchTables tables
     }
 
     /// <summary>Reads up to the current revision. Returns false if a compaction has removed some of these changes.</summary>
-    public Task<bool> TryCatchUpAsync() => LiveCluster.RetryAsync(WatchAsync, cancellationToken);
-
-    private async Task<bool> WatchAsync()
+    public async Task<bool> TryCatchUpAsync()
     {
         var current = await cluster.ReadRevisionAsync();
         if (current <= Covered)
             return true;
 
-        // With this header, a member that has lost its cluster ends the call.
-        Metadata headers = new() { { "hasleader", "true" } };
-        using var watch = new Watch.WatchClient(cluster.Reads.Invoker).Watch(headers, cancellationToken: cancellationToken);
-        var create = new WatchCreateRequest
+        await using var watch = new RevisionWatch(cluster.Members, cluster.Range, Covered + 1, cluster.ReadHeaderAsync, cancellationToken)
         {
-            Key = cluster.Range.Start,
-            RangeEnd = cluster.Range.End,
-            StartRevision = Covered + 1,
-            Filters = { WatchCreateRequest.Types.FilterType.Noput },
-            Fragment = true,
+            OnlyDeletions = true,
+            PartMax = (int.MaxValue, PartBytes),
+            Retry = LiveCluster.Retry,
         };
-        await SendAsync(watch.RequestStream, new() { CreateRequest = create });
-        await foreach (var response in watch.ResponseStream.ReadAllAsync(cancellationToken))
-        {
-            if (response.CompactRevision > 0)
-                return false;
-            if (response.Canceled)
-                throw new AgentException(AgentFailureReason.MemberRejected, $"The cluster canceled a watch: {response.CancelReason}");
-
-            foreach (var deletion in response.Events)
-                tables.Add(deletion.Kv.Key.Span, new(deletion.Kv.ModRevision, IsDeletion: true));
-            if (response.Events.Count > 0)
-                continue;
-
-            // A member answers a progress request after it has sent all earlier events.
-            Covered = response.Created ? Covered : Math.Max(Covered, response.Header.Revision);
-            if (Covered >= current)
-                return true;
-            await SendAsync(watch.RequestStream, new() { ProgressRequest = new() });
-        }
-
-        throw new RpcException(new Status(StatusCode.Unavailable, "the member closed the watch"));
-    }
-
-    /// <summary>If the connection breaks during a write, the client library throws no <see cref="RpcException"/> by itself.</summary>
-    private async Task SendAsync(IClientStreamWriter<WatchRequest> requests, WatchRequest request)
-    {
         try
         {
-            await requests.WriteAsync(request, cancellationToken);
+            for (; Covered < current; Covered = watch.Revision)
+            {
+                foreach (var deletion in (await watch.NextAsync(awaited: current)).SelectMany(static part => part.Changes))
+                    tables.Add(deletion.Kv.Key.Span, new(deletion.Kv.ModRevision, IsDeletion: true));
+            }
+
+            return true;
         }
-        catch (IOException error)
+        catch (HistoryCompactedException)
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, error.Message, error));
+            return false;
         }
     }
 }

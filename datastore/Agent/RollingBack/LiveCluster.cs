@@ -4,9 +4,10 @@ using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
-using Raft.Agent.Mirroring;
+using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
+using Raft.Client.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Pair = Raft.Protocol.Etcd.KeyValue;
@@ -14,40 +15,30 @@ using Pair = Raft.Protocol.Etcd.KeyValue;
 namespace Raft.Agent.RollingBack;
 
 /// <summary>The cluster that is being rolled back. Reads are repeated during an election or the restart of a member.</summary>
-internal sealed class LiveCluster(CallInvoker invoker, RollbackTask task, CancellationToken cancellationToken)
+internal sealed class LiveCluster(ClusterClient members, RollbackTask task, CancellationToken cancellationToken)
 {
-    private static readonly TimeSpan RetryPeriod = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
-    public MirroredRange Range { get; } = MirroredRange.FromPrefix(task.Prefix);
+    public static Retry Retry { get; } = new() { Patience = TimeSpan.FromMinutes(1) };
+
+    public ClusterClient Members => members;
+
+    public KeyRange Range { get; } = KeyRange.FromPrefix(task.Prefix);
 
     /// <summary>The connection for reads. It repeats failed calls.</summary>
-    public MirrorConnection Reads { get; } = new(invoker.Intercept(new Repeater()), cancellationToken);
+    public ClusterCalls Reads { get; } = new(members.Intercept(new Repeater()), cancellationToken);
 
     public CallOptions Options => Reads.Options;
 
-    /// <summary>Repeats an operation while it fails for a temporary reason.</summary>
-    public static async Task<T> RetryAsync<T>(Func<Task<T>> attempt, CancellationToken cancellationToken)
-    {
-        for (var end = DateTime.UtcNow + RetryPeriod; ; await Task.Delay(RetryDelay, cancellationToken))
-        {
-            try
-            {
-                return await attempt();
-            }
-            catch (RpcException error) when (error.IsTemporary() && DateTime.UtcNow < end)
-            {
-            }
-        }
-    }
+    public Task<long> ReadRevisionAsync() =>
+        Retry.RunAsync(async () => (await ReadHeaderAsync(cancellationToken)).Revision, cancellationToken);
 
-    /// <summary>Returns the current revision. Also checks the ID, because the address can come to belong to a new cluster.</summary>
-    public async Task<long> ReadRevisionAsync()
+    /// <summary>Also checks the cluster's ID, because the address can come to belong to a new cluster.</summary>
+    public async Task<ResponseHeader> ReadHeaderAsync(CancellationToken stop)
     {
-        var header = await Reads.ReadHeaderAsync(Range);
+        var header = await members.RaceAsync(member => Range.ReadHeaderAsync(member, Options.WithCancellationToken(stop)));
         return ulong.TryParse(task.Cluster.ClusterId, NumberStyles.HexNumber, null, out var id) && id == header.ClusterId
-            ? header.Revision
+            ? header
             : throw new AgentException(
                 AgentFailureReason.WrongCluster,
                 $"The rollback is for the cluster with the ID {task.Cluster.ClusterId}, but this one has the ID {header.ClusterId:x}.");
@@ -87,7 +78,7 @@ internal sealed class LiveCluster(CallInvoker invoker, RollbackTask task, Cancel
     public async Task<Pair?> FindAsync(ByteString key) => (await Reads.Keys.RangeAsync(new() { Key = key }, Options)).Kvs.SingleOrDefault();
 
     /// <summary>Sends a transaction once. The caller must check the keys again before it repeats one.</summary>
-    public Task<TxnResponse> WriteAsync(TxnRequest request) => new KV.KVClient(invoker).TxnAsync(request, Options).ResponseAsync;
+    public Task<TxnResponse> WriteAsync(TxnRequest request) => new KV.KVClient(members).TxnAsync(request, Options).ResponseAsync;
 
     private sealed class Repeater : Interceptor
     {
@@ -95,7 +86,7 @@ internal sealed class LiveCluster(CallInvoker invoker, RollbackTask task, Cancel
             TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
             AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
         {
-            var response = RetryAsync(AttemptAsync, context.Options.CancellationToken);
+            var response = Retry.RunAsync(AttemptAsync, context.Options.CancellationToken);
             return new(response, Task.FromResult(Metadata.Empty), static () => Status.DefaultSuccess, static () => Metadata.Empty,
                 static () => { });
 

@@ -3,9 +3,9 @@
 using Grpc.Core;
 using Raft.Agent.Layout;
 using Raft.Agent.Members;
-using Raft.Agent.Mirroring;
 using Raft.AgentApi;
 using Raft.Client;
+using Raft.Client.Reading;
 using Raft.Protocol.V1;
 using Pair = Raft.Protocol.Etcd.KeyValue;
 

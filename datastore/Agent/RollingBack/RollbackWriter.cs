@@ -25,7 +25,7 @@ internal sealed class RollbackWriter(
         {
             _isUncertain = false;
             while (batch.Count > 0)
-                await LiveCluster.RetryAsync(() => WriteSomeAsync(batch), cancellationToken);
+                await LiveCluster.Retry.RunAsync(() => WriteSomeAsync(batch), cancellationToken);
         }
     }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Agent.Mirroring;
+using Raft.Agent.Members;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.Agent.Tests.Following.StandbyPair;

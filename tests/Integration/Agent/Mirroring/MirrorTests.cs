@@ -4,6 +4,7 @@ using System.Diagnostics;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.Extensions.Logging.Abstractions;
+using Raft.Agent.Members;
 using Raft.Agent.Mirroring;
 using Raft.Agent.Tests.Harness;
 using Raft.Protocol.Etcd;
@@ -104,7 +105,8 @@ public sealed class MirrorTests
             await clusters.SourceKeys.CompactAsync(new() { Revision = revision });
         }));
 
-        await new MirrorAttempt(clusters.Cutover, new(source, Stop), new(clusters.TargetCalls, Stop), _ => { }, NullLogger.Instance)
+        await new MirrorAttempt(
+            clusters.Cutover, clusters.SourceMembers, new(source, Stop), new(clusters.TargetCalls, Stop), _ => { }, NullLogger.Instance)
             .RunAsync(Stop);
 
         // The pages double in size from 16 keys, and the first is not counted. A second attempt would add a page.
@@ -144,8 +146,9 @@ public sealed class MirrorTests
         var lost = new HashSet<(string Method, int Number)>();
         await Until.TrueAsync("an attempt loses no response", TimeSpan.FromMinutes(3), async () =>
         {
-            var target = new MirrorConnection(clusters.TargetCalls.Intercept(new ResponseLoss(lost)), Stop);
-            var attempt = new MirrorAttempt(clusters.Cutover, new(clusters.SourceCalls, Stop), target, _ => { }, NullLogger.Instance);
+            var target = new ClusterCalls(clusters.TargetCalls.Intercept(new ResponseLoss(lost)), Stop);
+            var attempt = new MirrorAttempt(
+                clusters.Cutover, clusters.SourceMembers, new(clusters.SourceCalls, Stop), target, _ => { }, NullLogger.Instance);
             var error = await Record.ExceptionAsync(() => attempt.RunAsync(Stop));
             Assert.True(error is null or TimeoutException, error?.ToString());
             return error is null;
@@ -225,7 +228,7 @@ public sealed class MirrorTests
         await leases.LeaseGrantAsync(new() { ID = 7, TTL = 3600 });
         await clusters.PutAsync(["leased"], lease: 7);
         var attempt = new MirrorAttempt(
-            clusters.Cutover, new(clusters.SourceCalls, Stop), new(clusters.TargetCalls, Stop),
+            clusters.Cutover, clusters.SourceMembers, new(clusters.SourceCalls, Stop), new(clusters.TargetCalls, Stop),
             progress =>
             {
                 if (progress.AppliedRevision > 0)

@@ -2,7 +2,9 @@
 
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.Agent.Members;
 using Raft.AgentApi;
+using Raft.Client;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
 
@@ -11,11 +13,15 @@ namespace Raft.Agent.Tests.Mirroring;
 /// <summary>The source (etcd) and the empty target cluster of a migration.</summary>
 internal sealed class MirroredClusters(int targetSize = 1) : IAsyncDisposable
 {
+    private ClusterClient? _sourceMembers;
+
     public LocalCluster Source { get; } = new(ServerProgram.Etcd.With("--unsafe-no-fsync", "--log-level=error", "--bcrypt-cost=4"), 1);
 
     public LocalCluster Target { get; } = new(ServerProgram.Raft.With("--bcrypt-cost=4", "--memory-limit=192Mi"), targetSize);
 
     public CallInvoker SourceCalls => Source.GetChannel(Source.Members[0]).CreateCallInvoker();
+
+    public ClusterClient SourceMembers => _sourceMembers ??= GetAccess(Source).OpenAll();
 
     public CallInvoker TargetCalls => Target.GetChannel(Target.Members[0]).CreateCallInvoker();
 
@@ -63,6 +69,7 @@ internal sealed class MirroredClusters(int targetSize = 1) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _sourceMembers?.Dispose();
         await Source.DisposeAsync();
         await Target.DisposeAsync();
     }

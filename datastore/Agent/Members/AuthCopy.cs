@@ -4,23 +4,24 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Client;
+using Raft.Client.Reading;
 using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
 
-namespace Raft.Agent.Mirroring;
+namespace Raft.Agent.Members;
 
 /// <summary>
 /// Copies users, roles and permissions. Idempotent. It does not enable authentication, because etcd does not expose password hashes, so the
 /// copied users cannot log in with their passwords.
 /// </summary>
-internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
+internal sealed class AuthCopy(ClusterCalls source, ClusterCalls target)
 {
     /// <returns>False if the mirror lacks the root role in one of the clusters.</returns>
     public async Task<bool> TryRunAsync()
     {
         try
         {
-            await CopyAsync(removes: false, keptUser: null);
+            await CopyAsync(removes: false, keptUsers: []);
             return true;
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.PermissionDenied)
@@ -28,10 +29,6 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
             return false;
         }
     }
-
-    /// <summary>Also removes what the source lacks, except for root, which authentication may need.</summary>
-    /// <param name="keptUser">A user of the target that remains as it is.</param>
-    public Task SynchronizeAsync(string keptUser) => CopyAsync(removes: true, keptUser);
 
     /// <summary>Returns the target's users, or null if an administrator has already enabled authentication.</summary>
     public async Task<IReadOnlyList<string>?> ListUnprotectedUsersAsync()
@@ -60,27 +57,29 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
         }
     }
 
-    private async Task CopyAsync(bool removes, string? keptUser)
+    /// <param name="removes">Whether to remove what the source lacks, except for root, which authentication may need.</param>
+    /// <param name="keptUsers">Users of the target that remain as they are.</param>
+    public async Task CopyAsync(bool removes, IReadOnlyList<string> keptUsers)
     {
         var (roles, ownRoles) = (await ListRolesAsync(source), await ListRolesAsync(target));
         foreach (var role in roles)
             await CopyRoleAsync(role, exists: ownRoles.Contains(role), removes);
         var (users, ownUsers) = (await ListUsersAsync(source), await ListUsersAsync(target));
-        foreach (var user in users.Where(user => user != keptUser))
+        foreach (var user in users.Except(keptUsers))
             await CopyUserAsync(user, exists: ownUsers.Contains(user), removes);
         if (!removes)
             return;
 
-        foreach (var user in ownUsers.Except(users).Except([keptUser, AuthState.Root]))
+        foreach (var user in ownUsers.Except(users).Except([.. keptUsers, AuthState.Root]))
             await target.Auth.UserDeleteAsync(new() { Name = user }, target.Options);
         foreach (var role in ownRoles.Except(roles).Except([AuthState.Root]))
             await target.Auth.RoleDeleteAsync(new() { Role = role }, target.Options);
     }
 
-    private static async Task<HashSet<string>> ListRolesAsync(MirrorConnection cluster) =>
+    private static async Task<HashSet<string>> ListRolesAsync(ClusterCalls cluster) =>
         [.. (await cluster.Auth.RoleListAsync(new(), cluster.Options)).Roles];
 
-    private static async Task<HashSet<string>> ListUsersAsync(MirrorConnection cluster) =>
+    private static async Task<HashSet<string>> ListUsersAsync(ClusterCalls cluster) =>
         [.. (await cluster.Auth.UserListAsync(new(), cluster.Options)).Users];
 
     private async Task CopyRoleAsync(string role, bool exists, bool removes)
@@ -92,7 +91,7 @@ internal sealed class AuthCopy(MirrorConnection source, MirrorConnection target)
 
         // Some etcd versions use the empty key as the start of the entire keyspace, but RoleGrantPermission rejects an empty key.
         foreach (var permission in wanted.Concat(own).Where(static permission => permission.Key.IsEmpty))
-            permission.Key = MirroredRange.All.Start;
+            permission.Key = KeyRange.All.Start;
         foreach (var permission in wanted.Except(own))
             await target.Auth.RoleGrantPermissionAsync(new() { Name = role, Perm = permission }, target.Options);
         foreach (var (key, end) in own.Select(RangeOf).Except(wanted.Select(RangeOf)).Where(_ => removes))

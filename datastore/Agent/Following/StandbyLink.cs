@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Agent.Members;
+using Raft.AgentApi;
+using Raft.Client;
+
+namespace Raft.Agent.Following;
+
+/// <summary>The connections to a source and its standby, and the copies between them. An import passes it to the follower.</summary>
+internal sealed class StandbyLink : IAsyncDisposable
+{
+    public StandbyLink(FollowTask task, ILogger logger)
+    {
+        // The standby has the users of its source, so the agent's user there remains when its own password is replaced by a copy.
+        PasswordLogin? login = (task.Standby.Credentials?.User, task.Source.Credentials?.User) switch
+        {
+            ({ } own, { } shared) when own != shared => new(() => own, () => shared),
+            ({ } own, _) => new(() => own),
+            _ => null,
+        };
+        Source = new(task.Source.OpenAll(task.SourceUserDirectory));
+        Standby = new(task.Standby.OpenAllWith(login));
+        Findings = new(logger);
+        SourceUsers = new(Source);
+        Leases = new(Source, Standby);
+        Users = new(Source, SourceUsers, Standby, Findings, logger);
+        Revisions = new(Source, Standby, Leases, Users, Findings);
+    }
+
+    public SourceCluster Source { get; }
+
+    public SourceUsers SourceUsers { get; }
+
+    public StandbyCluster Standby { get; }
+
+    public Findings Findings { get; }
+
+    public LeaseSync Leases { get; }
+
+    public UserSync Users { get; }
+
+    public RevisionCopy Revisions { get; }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Revisions.DisposeAsync();
+        Users.Dispose();
+        SourceUsers.Dispose();
+        Source.Dispose();
+        Standby.Dispose();
+    }
+}
