@@ -133,6 +133,12 @@ internal sealed class ServerMetrics
         Gauge(
             "raft_server_standby_lag_seconds", "A standby has all writes of its source that are older than this. 0 in other clusters.",
             static member => member.Node.Store.Standby.IsStandby ? member.DescribeStandby(TimeProvider.System).LagMs / 1000.0 : 0);
+        Gauge(
+            "raft_server_standby_stalled", "Whether the cluster is a standby that needs a user to follow its source again.",
+            static member => member.Node.Store.Standby.Stall is null ? 0 : 1);
+        Gauge(
+            "raft_server_standby_release_pending", "Whether the source of this standby may still be frozen by an abandoned promotion.",
+            static member => member.Node.Store.Standby.IsReleasePending ? 1 : 0);
     }
 
     private void AddVersions()

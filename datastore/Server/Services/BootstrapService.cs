@@ -26,6 +26,7 @@ internal sealed class BootstrapService(
             MemberId = identity?.MemberId ?? 0,
             Name = options.Name,
             Version = ProductVersion.Own,
+            HasCertificateUsers = options.ClientTls.RequireClientCertificate,
         };
     }
 

@@ -131,6 +131,12 @@ internal sealed class MemberStatusService(MemberHost host, Readiness readiness, 
         using var view = member.Node.Store.OpenView();
         response.Alarms.AddRange(view.Alarms());
         response.Standby = member.Node.Store.Standby.CalculateSize() > 0 ? member.DescribeStandby(time) : null;
+        if (response.Standby?.State.Report?.Comparison is { } comparison)
+        {
+            // This is a user's key, and the caller may have no right to read it.
+            comparison.NextKey = Google.Protobuf.ByteString.Empty;
+        }
+
         return response;
     }
 }

@@ -27,6 +27,8 @@ internal sealed class StandbyService(
         var member = host.Require();
         await callers.RequireRootAsync(member, context);
         RpcErrors.ThrowIfError(request.ClusterId == member.Identity.ClusterId ? CheckKeySizes(request) : StandbyErrors.OtherCluster);
+        if (request.HasForceAtRevision)
+            await RequireSilentSourceAsync(context);
 
         var command = new Command { Standby = request, Identity = await callers.AuthenticateAsync(member, context) };
         RpcErrors.ThrowIfError((await writes.ProposeAsync(member.Node, command, context.GetHttpContext())).Error);
@@ -49,6 +51,13 @@ internal sealed class StandbyService(
             .Any(change => change.Type == Protocol.Etcd.Event.Types.EventType.Put && change.Kv?.Key.Length > options.MaxKeyBytes)
             ? StoreError.KeyTooLarge
             : null;
+
+    /// <summary>The state machine lets a stalled standby pass, because released log entries must keep their results.</summary>
+    private async Task RequireSilentSourceAsync(ServerCallContext context)
+    {
+        var status = (await ReadAsync(context)).DescribeStandby(time);
+        RpcErrors.ThrowIfError(status.State.HasSourceAt(status.NowUnixMs) ? StandbyErrors.SourceRuns : null);
+    }
 
     private async Task<RunningMember> ReadAsync(ServerCallContext context)
     {

@@ -2,6 +2,7 @@
 
 using CsCheck;
 using Raft.KeyValue.Standby;
+using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.KeyValue.Tests.TestCommands;
@@ -80,9 +81,7 @@ public sealed class StandbyTests
     [Fact]
     public void A_revision_that_arrives_after_the_last_one_abandons_the_promotion()
     {
-        var standby = CreateStandby();
-        foreach (var phase in new[] { Phase.Requested, Phase.Freezing, Phase.Drained, Phase.Confirmed })
-            Assert.Null(standby.GetError(Enter(1, phase)));
+        var standby = CreateStandby(Phase.Confirmed);
 
         standby.GetError(Changes(2, 0, false, Created("late", 2)));
 
@@ -103,12 +102,95 @@ public sealed class StandbyTests
         Assert.Null(source.GetError(Write));
     }
 
-    private static TestStore CreateStandby()
+    [Theory]
+    [InlineData(Phase.Requested, false, true)]
+    [InlineData(Phase.Freezing, false, true)]
+    [InlineData(Phase.Drained, false, true)]
+    [InlineData(Phase.Drained, true, false)]
+    [InlineData(Phase.Confirmed, false, false)]
+    public void A_timeout_abandons_an_attempt_only_until_the_stop_of_the_source_begins(Phase phase, bool isStopping, bool abandons)
+    {
+        var standby = CreateStandby(phase);
+        if (isStopping)
+            Assert.Null(standby.GetError(new StandbyChange { BeginStop = 1 }));
+
+        Assert.Equal(abandons ? null : StandbyErrors.OtherPhase, standby.GetError(TimeOut(1)));
+
+        Assert.Equal(abandons ? Phase.Following : phase, standby.Store.Standby.Phase);
+    }
+
+    [Theory]
+    [InlineData(Phase.Following, 0u, false)]
+    [InlineData(Phase.Requested, 1u, false)]
+    [InlineData(Phase.Freezing, 1u, false)]
+    [InlineData(Phase.Drained, 1u, true)]
+    [InlineData(Phase.Drained, 2u, false)]
+    [InlineData(Phase.Confirmed, 1u, true)]
+    [InlineData(Phase.Promoted, 1u, false)]
+    public void The_stop_of_the_source_begins_only_in_the_drained_attempt(Phase phase, uint attempt, bool begins)
+    {
+        var (standby, change) = (CreateStandby(phase), new StandbyChange { BeginStop = attempt });
+
+        Assert.All([standby.GetError(change), standby.GetError(change)], error => Assert.Equal(begins, error is null));
+
+        Assert.Equal((phase, begins), (standby.Store.Standby.Phase, standby.Store.Standby.IsStopping));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_user_or_a_write_abandons_an_attempt_during_the_stop_and_the_next_one_can_time_out(bool isWrite)
+    {
+        var standby = CreateStandby(Phase.Drained);
+        standby.GetError(new StandbyChange { BeginStop = 1 });
+
+        Assert.Null(standby.GetError(isWrite ? Changes(2, 0, false, Created("late", 2)) : Enter(1, Phase.Following)));
+
+        Assert.True(standby.Store.Standby is { Phase: Phase.Following, IsStopping: false, IsReleasePending: true });
+        Assert.Equal(StandbyErrors.OtherPhase, standby.GetError(new StandbyChange { BeginStop = 1 }));
+        Assert.All([standby.GetError(Enter(2, Phase.Requested)), standby.GetError(TimeOut(2))], Assert.Null);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_released_entry_that_forces_a_promotion_beside_a_running_source_succeeds_only_after_a_stall(bool isStalled)
+    {
+        var standby = CreateStandby();
+        standby.GetError(new StandbyChange { Report = new() { HasContact = true, Report = new() { IsStalled = isStalled } } });
+
+        Assert.Equal(isStalled ? null : StandbyErrors.SourceRuns, standby.GetError(new StandbyChange { ForceAtRevision = 1 }));
+    }
+
+    [Fact]
+    public void Only_the_progress_of_the_comparison_and_of_the_stop_needs_cluster_version_9()
+    {
+        var compared = new StandbyChange { Report = new() { Report = new() { Comparison = new() } } };
+        StandbyChange[] released = [new() { Report = new() { Report = new() } }, Enter(1, Phase.Following), new() { ForceAtRevision = 1 }];
+
+        Assert.All(released, change => Assert.Equal(8u, ClusterVersion.RequiredBy(Command(change))));
+        Assert.All([compared, TimeOut(1), new() { BeginStop = 0 }], change => Assert.Equal(9u, ClusterVersion.RequiredBy(Command(change))));
+        foreach (var change in new[] { compared, new() { BeginStop = 1 } })
+        {
+            var standby = CreateStandby(Phase.Drained);
+            standby.Commit(transaction => Assert.Equal(8u, transaction.ClusterVersionMin));
+            standby.GetError(change);
+            standby.Commit(transaction => Assert.Equal(9u, transaction.ClusterVersionMin));
+        }
+    }
+
+    /// <summary>Creates a standby whose first attempt has reached a phase.</summary>
+    private static TestStore CreateStandby(Phase phase = Phase.Following)
     {
         var store = new TestStore();
         store.Commit(transaction => transaction.BeginFollowing(new() { Phase = Phase.Following }));
+        for (var next = Phase.Requested; next <= phase; next++)
+            Assert.Null(store.GetError(Enter(1, next)));
         return store;
     }
+
+    private static StandbyChange TimeOut(uint attempt) =>
+        new() { Phase = new() { Attempt = attempt, Phase = Phase.Following, IsTimeout = true } };
 
     private static Event Created(string key, long revision) =>
         new() { Kv = new() { Key = Bytes(key), CreateRevision = revision, ModRevision = revision, Version = 1 } };
