@@ -46,9 +46,9 @@ internal sealed class FaultySource : IAsyncDisposable
     /// <summary>A member that the current fault does not affect.</summary>
     public CallInvoker Healthy => Others.First().Calls;
 
-    private IEnumerable<Node> Others => _nodes.Where(node => node != _victim);
+    public IEnumerable<RelayedConnection> AgentConnections => _nodes.SelectMany(static node => node.Clients.Connections);
 
-    private IEnumerable<RelayedConnection> AgentConnections => _nodes.SelectMany(static node => node.Clients.Connections);
+    private IEnumerable<Node> Others => _nodes.Where(node => node != _victim);
 
     private static CallOptions Options => new(deadline: DateTime.UtcNow + CallTimeout);
 

@@ -52,15 +52,7 @@ public sealed class SourceFaultTests(ITestOutputHelper output)
         var (random, importFault) = (new Random(seed), Faults[seed % Faults.Length]);
         var hasLogin = seed % 2 == 1 || importFault == SourceFault.SlowLogins;
         await using var pair = new StandbyPair(isEtcd: true, standbySize: seed % 4 == 2 ? 3 : 1, sourceSize: 3);
-        await using var source = new FaultySource(pair.Source, hasLogin);
-        await pair.StartSourceAsync();
-        await FillAsync(source);
-        if (hasLogin)
-            await pair.EnableAuthenticationAsync();
-
-        using var ended = new CancellationTokenSource();
-        var load = Task.WhenAll(WriteAsync(source, seed, ended.Token), CompactAsync(pair, source, ended.Token));
-        try
+        await RunAsync(pair, hasLogin, seed, async source =>
         {
             await ImportAsync(pair, source, importFault);
             foreach (var (fault, victim) in Plan(pair.Source, random, seed).Where(step => hasLogin || step.Fault != SourceFault.SlowLogins))
@@ -69,18 +61,28 @@ public sealed class SourceFaultTests(ITestOutputHelper output)
                 Log($"{fault}, aimed at member {member.Name}");
                 await CheckFaultAsync(pair, source, await source.InjectAsync(fault, member, isImporting: false));
             }
+        });
+    }
 
-            await pair.WaitAsync("the comparison", static status => status.State.Report.IsCompared);
-            await ended.CancelAsync();
-            await load;
-            await AssertEqualAsync(pair, source);
-        }
-        finally
+    [Fact]
+    public async Task An_import_resumes_a_broken_watch_and_keeps_its_snapshot()
+    {
+        await using var pair = new StandbyPair(isEtcd: true, sourceSize: 3);
+        await RunAsync(pair, hasLogin: false, seed: 0, async source =>
         {
-            await ended.CancelAsync();
-            await load.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Log($"the agent's output for seed {seed}:\n{pair.Standby.Agent?.Output}");
-        }
+            var member = await BeginImportAsync(pair, source);
+            var earlier = source.AgentConnections.ToList();
+            await source.InjectAsync(SourceFault.BrokenConnections, member, isImporting: true);
+            var missed = await source.WriteAsync();
+            await Until.TrueAsync(
+                "a new watch", () => source.AgentConnections.Except(earlier).Any(static one => one.BytesToClient >= WatchBytes));
+            Assert.True(await TryReadAsync(pair) is null, "the watch has resumed only after the import");
+
+            await source.CompactAsync(missed);
+            source.LimitRate(0);
+            await AssertCatchesUpAsync(pair, await source.WriteAsync(), "after the import");
+            Assert.Single(pair.Standby.Agent.Output.Split('\n'), static line => line.StartsWith("Importing", StringComparison.Ordinal));
+        });
     }
 
     /// <summary>
@@ -153,14 +155,47 @@ public sealed class SourceFaultTests(ITestOutputHelper output)
         return findSender()!;
     }
 
-    private async Task ImportAsync(StandbyPair pair, FaultySource source, SourceFault fault)
+    /// <summary>Returns the member whose snapshot is in transit.</summary>
+    private static async Task<LocalMember> BeginImportAsync(StandbyPair pair, FaultySource source)
     {
         source.LimitRate(ImportBytesPerSecond);
         var findSender = source.TrackSender(LargeValueBytes);
         await pair.StartAgentAsync(source.Endpoints);
         var member = await FindSenderAsync(pair, findSender);
         await source.CompactAsync(await source.WriteAsync());
+        return member;
+    }
 
+    /// <summary>Runs a scenario under writes and compactions, and then compares all keys.</summary>
+    private async Task RunAsync(StandbyPair pair, bool hasLogin, int seed, Func<FaultySource, Task> scenarioAsync)
+    {
+        await using var source = new FaultySource(pair.Source, hasLogin);
+        await pair.StartSourceAsync();
+        await FillAsync(source);
+        if (hasLogin)
+            await pair.EnableAuthenticationAsync();
+
+        using var ended = new CancellationTokenSource();
+        var load = Task.WhenAll(WriteAsync(source, seed, ended.Token), CompactAsync(pair, source, ended.Token));
+        try
+        {
+            await scenarioAsync(source);
+            await pair.WaitAsync("the comparison", static status => status.State.Report.IsCompared);
+            await ended.CancelAsync();
+            await load;
+            await AssertEqualAsync(pair, source);
+        }
+        finally
+        {
+            await ended.CancelAsync();
+            await load.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Log($"the agent's output for seed {seed}:\n{pair.Standby.Agent?.Output}");
+        }
+    }
+
+    private async Task ImportAsync(StandbyPair pair, FaultySource source, SourceFault fault)
+    {
+        var member = await BeginImportAsync(pair, source);
         Log($"{fault} during the import, aimed at member {member.Name}");
         var healAsync = await source.InjectAsync(fault, member, isImporting: true);
 
