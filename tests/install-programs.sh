@@ -28,7 +28,12 @@ for group in "$@"; do
   case $group in
     Agent:programs) operator/deploy/etcd.sh; cache_tool minio ;;
     Differential:programs) operator/deploy/etcd.sh ;;
-    Agent:extras) tests/Shared/ObjectStores/install.sh; operator/deploy/etcd.sh; operator/deploy/cluster/plain/install-kubernetes.sh --binaries ;;
+    Agent:extras)
+      tests/Shared/ObjectStores/install.sh
+      operator/deploy/etcd.sh
+      operator/deploy/cluster/plain/install-kubernetes.sh --binaries
+      [ "$(uname -m)" != x86_64 ] || cache_tool etcd3
+      ;;
     Agent:releases) tests/build-releases.sh programs ;;
     Lab:extras) datastore/Simulation/Lab/build.sh ;;
     Operator:programs)

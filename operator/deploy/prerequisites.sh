@@ -129,6 +129,7 @@ package_of() {
     helm4) echo kubernetes-helm=4.2.0 ;; # waits for custom resources
     kube-apiserver) echo kubernetes-server=1.20.3 ;; # the oldest version that the charts support
     minio) echo minio-server=2025.01.20.14.49.07 ;;
+    etcd3) echo etcd=3.4.16 ;; # the oldest source of a standby; only for x86-64
     actionlint) echo actionlint=1.7.12 ;;
     cosign) echo cosign=3.0.4 ;;
     syft) echo syft=1.44.0 ;;
@@ -140,6 +141,7 @@ instructions_for() {
     kubectl) echo https://kubernetes.io/docs/tasks/tools/ ;;
     kube-apiserver) echo https://kubernetes.io/releases/download/ ;;
     helm | helm4) echo https://helm.sh/docs/intro/install/ ;;
+    etcd3) echo https://etcd.io/docs/v3.4/install/ ;;
     minio) echo https://github.com/minio/minio ;;
     actionlint) echo https://github.com/rhysd/actionlint/blob/main/docs/install.md ;;
     cosign) echo https://github.com/sigstore/cosign ;;

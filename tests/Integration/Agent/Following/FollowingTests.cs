@@ -120,10 +120,35 @@ public sealed class FollowingTests
 
         Assert.Contains(expected, (await pair.WaitAsync("a stall", static status => status.State.Stall is not null)).State.Stall);
         Assert.Matches("is stalled", (await pair.PromoteAsync(expected: 75)).Error);
+        Assert.Matches("has responded.*is stalled", (await pair.PromoteAsync(expected: 75, "--force")).Error);
+        await (accident == "replaced" ? pair.Standby.Agent : pair.Source.Members[0].Process!).KillAsync();
+        await pair.WaitAsync("silence", static status => !status.State.HasSourceAt(status.NowUnixMs));
         Assert.Matches("may be lost. The source must stay off", (await pair.PromoteAsync("--force")).Error);
         Assert.Equal(500, (await ListAsync(pair.StandbyCalls)).Count);
         Assert.Equal(revision + 1_000_000_001, await PutAsync(pair.StandbyCalls, "next"));
         Assert.Matches("compacted", await RejectionAsync(ListAsync(pair.StandbyCalls, revision)));
+    }
+
+    [Fact]
+    public async Task A_restarted_agent_continues_the_comparison()
+    {
+        await using var pair = new StandbyPair(isEtcd: true);
+        await pair.StartSourceAsync();
+        await FillAsync(pair.SourceCalls, "key/", keys: 20_000);
+        await using var relay = new TcpRelay(pair.Source.Members[0].ClientPort) { RoundTrip = TimeSpan.FromMilliseconds(200) };
+        await pair.StartAgentAsync(relay.Url);
+        await pair.WaitAsync("progress", static status => status.State.Report.Comparison?.ComparedKeys > 0);
+        await pair.Standby.Agent.KillAsync();
+        Assert.Matches(@"\d+ of 20000 keys have been compared", (await pair.PromoteAsync("--dry-run")).Output);
+
+        // A comparison that began again would report more keys than there are.
+        await pair.Standby.RestartAgentAsync();
+        await pair.WaitAsync("the comparison", static status => status.State.Report switch
+        {
+            { Comparison: { } progress } when progress.ComparedKeys + progress.RemainingKeys != 20_000 =>
+                throw new InvalidOperationException($"{progress}"),
+            var report => report.IsCompared,
+        });
     }
 
     [Fact]

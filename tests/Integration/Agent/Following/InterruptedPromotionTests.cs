@@ -7,7 +7,6 @@ using Raft.Agent.Tests.Harness;
 using Raft.Client;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
-using Raft.Protocol.V1;
 using static Raft.Agent.Tests.Following.StandbyPair;
 using static Raft.Protocol.V1.StandbyState.Types;
 
@@ -49,22 +48,37 @@ public sealed class InterruptedPromotionTests(ITestOutputHelper output)
             // This server needs no confirmation, so only a stopped agent keeps the attempt from completing.
             if (!await ReachAsync(pair, step))
                 break;
-            await KillAsync(pair, victim, random, whileDown: () => CancelAsync(pair));
+            await KillAsync(pair, victim, random, whileDown: () => pair.ChangePhaseAsync(Phase.Following));
             await pair.PromoteAsync("--cancel");
             await toSource.AwaitWriteAsync();
             Assert.Empty(toStandby.Acknowledged);
         }
 
-        if (await ReachAsync(pair, Phase.Drained) && isEtcd)
+        if (isEtcd)
         {
-            await pair.Source.Members[0].Process!.KillAsync();
-            await ChangeAsync(pair, Phase.Confirmed);
+            await SurviveBadStopCommandsAsync(pair);
+            await DisarmWhileTheAgentIsDownAsync(pair, toSource);
+            Assert.Empty(toStandby.Acknowledged);
         }
 
+        var isPending = await ReachAsync(pair, Phase.Drained);
         await pair.Standby.Agent.ResumeAsync();
+        if (isPending && isEtcd)
+        {
+            // The command stops etcd, but reports a failure.
+            await pair.PromoteAsync(expected: 75, "--stop-command", $"{pair.StopCommand}; exit 123");
+            await pair.ChangePhaseAsync(Phase.Confirmed);
+        }
+
         await Task.Delay(random.Next(100));
         await KillAsync(pair, isEtcd && last == Victim.Source ? Victim.Agent : last, random, whileDown: () => Task.CompletedTask);
-        await pair.PromoteAsync(isEtcd ? ["--source-stopped"] : []);
+        if (await pair.PromoteAsync(expected: null, isEtcd ? ["--source-stopped"] : []) is { ExitCode: not 0 } refusal)
+        {
+            Assert.True(isEtcd && refusal.Error.Contains("Start etcd again", StringComparison.Ordinal), refusal.Error);
+            await pair.RestartFrozenEtcdAsync();
+            await pair.PromoteAsync("--stop-command", pair.StopCommand);
+        }
+
         await toStandby.AwaitWriteAsync();
 
         if (isEtcd)
@@ -81,16 +95,41 @@ public sealed class InterruptedPromotionTests(ITestOutputHelper output)
         Assert.True(toSource.Acknowledged.Max(static write => write.SentAt) < toStandby.Acknowledged.Min(static write => write.EndedAt));
     }
 
-    private static async Task<StandbyStatus> ChangeAsync(StandbyPair pair, Phase phase)
+    /// <summary>Neither a failure nor the timeout abandons the attempt. A user who gives up also ends the command that hangs.</summary>
+    private static async Task SurviveBadStopCommandsAsync(StandbyPair pair)
     {
-        var status = await pair.WaitAsync("a response", static _ => true);
-        var attempt = status.State.Attempt + (phase == Phase.Requested ? 1u : 0);
-        var change = new PhaseChange { Attempt = attempt, Phase = phase, TimeoutMs = 300_000 };
-        return await pair.StandbyCalls.CallAsync(
-            member => new Standby.StandbyClient(member).ChangeAsync(new() { ClusterId = status.Header.ClusterId, Phase = change }));
+        var failure = await pair.PromoteAsync(expected: 75, "--timeout=8s", "--stop-command=false");
+        Assert.Matches("exited with 1. etcd is frozen.*does not serve yet.*--source-stopped", failure.Error);
+        var started = Path.Combine(pair.Standby.Cluster.Folder, "started");
+        var hanging = pair.PromoteAsync(expected: 75, "--stop-command", $"echo $$ > '{started}'; exec sleep 600");
+        await Until.TrueAsync("the command has started", () => File.Exists(started));
+
+        var late = await pair.WaitAsync(
+            "reports after the timeout", static now => now.State.ReportUnixMs > now.State.PhaseUnixMs + now.State.TimeoutMs + 2_000);
+        Assert.Equal(Phase.Drained, late.State.Phase);
+        Assert.Matches("corrupt", await RejectionAsync(PutAsync(pair.SourceCalls, "frozen")));
+
+        await pair.PromoteAsync("--cancel");
+        Assert.Matches("still running(.|\n)*was abandoned: a user has canceled it", (await hanging).Error);
+        var process = $"/proc/{(await File.ReadAllTextAsync(started)).Trim()}";
+        await Until.TrueAsync("the command has ended", () => !Directory.Exists(process));
     }
 
-    private static async Task CancelAsync(StandbyPair pair) => await ChangeAsync(pair, Phase.Following);
+    /// <summary>etcd accepts writes that no agent sees, and is stopped. A later agent must not believe in the freeze.</summary>
+    private static async Task DisarmWhileTheAgentIsDownAsync(StandbyPair pair, Writer toSource)
+    {
+        await pair.PromoteAsync();
+        await pair.Standby.Agent.KillAsync();
+        await pair.DisarmAsync();
+        await toSource.AwaitWriteAsync();
+        await pair.Source.Members[0].Process!.KillAsync();
+        await pair.Standby.RestartAgentAsync();
+
+        Assert.Matches("writes may have been missed. Start etcd again", (await pair.PromoteAsync(expected: 75, "--source-stopped")).Error);
+        pair.Source.Restart(pair.Source.Members[0]);
+        var status = await pair.WaitAsync("the new check", static now => now.State is { Phase: Phase.Following, MaySourceBeFrozen: false });
+        Assert.Contains("has accepted a write", status.State.AbandonedBecause, StringComparison.Ordinal);
+    }
 
     private static async Task InterruptImportAsync(StandbyPair pair, Victim victim)
     {
@@ -119,7 +158,7 @@ public sealed class InterruptedPromotionTests(ITestOutputHelper output)
         await pair.Standby.Cluster.WaitUntilReadyAsync();
         var status = await pair.WaitAsync("a response", static _ => true);
         if (status.State.Phase == Phase.Following && step != Phase.Following)
-            status = await ChangeAsync(pair, Phase.Requested);
+            status = await pair.ChangePhaseAsync(Phase.Requested);
         while (status.State.Phase < step)
         {
             status = await pair.ReadAsync();

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Agent.Members;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.Agent.Tests.Following.StandbyPair;
@@ -30,13 +29,9 @@ public sealed class PromotionTests
         Assert.Matches("corrupt", await RejectionAsync(PutAsync(pair.SourceCalls, "key")));
         await AssertAbandonedAsync("etcd is still running");
 
-        await pair.PromoteAsync(expected: 75, "--timeout=3s", "--stop-command=true");
-        await AssertAbandonedAsync("etcd still responds");
-
-        await pair.PromoteAsync(expected: 75, "--stop-command=false");
-        await AssertAbandonedAsync("the stop command has failed");
-
-        await pair.PromoteAsync();
+        // Once a stop has begun, only the user gives up.
+        Assert.Matches("etcd still responds", (await pair.PromoteAsync(expected: 75, "--timeout=3s", "--stop-command=true")).Error);
+        Assert.Matches("corrupt", await RejectionAsync(PutAsync(pair.SourceCalls, "key")));
         await pair.PromoteAsync("--cancel");
         await AssertAbandonedAsync("canceled");
 
@@ -148,33 +143,20 @@ public sealed class PromotionTests
         Assert.Contains($"still responds at {pair.Source.Members[1].ClientUrl}", refusal.Error, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_open_standby_receives_no_keys_once_etcd_has_enabled_authentication(bool restartsAgent)
+    [Fact]
+    public async Task An_open_standby_receives_no_keys_once_etcd_rejects_the_agent()
     {
         await using var pair = new StandbyPair(isEtcd: true);
         await pair.StartSourceAsync();
         await pair.FollowAsync();
         await pair.EnableAuthenticationAsync();
-        await pair.WaitAsync("a stall", static status => status.State.Stall is not null);
         await PutAsync(pair.SourceCalls, "protected");
-        if (restartsAgent)
-            await pair.StartAgentAsync();
 
-        var remedy = restartsAgent ? "enable it too" : "needs a user with the root role";
         var since = (await pair.ReadAsync()).NowUnixMs;
-        await pair.WaitAsync(remedy, status => status.State.ReportUnixMs > since + 2000 && $"{status.State.Stall}".Contains(remedy));
+        await pair.WaitAsync("the remedy", status =>
+            status.State.ReportUnixMs > since + 2000 && $"{status.State.Stall}".Contains("needs a user with the root role"));
         Assert.Empty((await ListAsync(pair.StandbyCalls)).Kvs);
-        if (!restartsAgent)
-            return;
-
-        var auth = new Auth.AuthClient(pair.StandbyCalls);
-        await AuthCopy.IgnoreExistingAsync(auth.UserAddAsync(new() { Name = "root", Password = "secret" }));
-        await auth.UserChangePasswordAsync(new() { Name = "root", Password = "secret" });
-        await auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
-        await auth.AuthEnableAsync(new());
-        await Until.TrueAsync("the key has arrived", async () =>
-            (await ListAsync(pair.Connect(pair.Standby.Cluster))).Count == 1);
+        Assert.Matches("has responded", (await Harness.CommandRun.OfAsync(
+            [], ["promote", "--force", "--yes", "--endpoints", pair.Standby.Cluster.Endpoints], expected: 75)).Error);
     }
 }

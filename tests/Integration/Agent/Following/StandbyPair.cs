@@ -7,6 +7,8 @@ using Raft.Client;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using static Raft.Protocol.Etcd.AlarmRequest.Types;
+using static Raft.Protocol.V1.StandbyState.Types;
 
 namespace Raft.Agent.Tests.Following;
 
@@ -86,9 +88,9 @@ internal sealed class StandbyPair(bool isEtcd, int standbySize = 1, int sourceSi
         Standby.StartAgentAsync(endpoints ?? Source.Endpoints, _hasLogin ? ["--source-user=root:secret"] : []);
 
     /// <summary>Starts the agent, and waits until a promotion could begin.</summary>
-    public async Task FollowAsync()
+    public async Task FollowAsync(string? endpoints = null)
     {
-        await StartAgentAsync();
+        await StartAgentAsync(endpoints);
         await WaitAsync("the comparison", static status => status.State.Report.IsCompared);
         await Standby.Cluster.WaitUntilReadyAsync();
     }
@@ -123,6 +125,32 @@ internal sealed class StandbyPair(bool isEtcd, int standbySize = 1, int sourceSi
         await WaitAsync("the source's revision", status => status.Header.Revision == expected.Header.Revision);
         Assert.True(expected.Kvs.Equals((await ListAsync(StandbyCalls)).Kvs), "the keys differ");
         return expected.Header.Revision;
+    }
+
+    /// <summary>Records a decision without the command, which would wait for the agent.</summary>
+    public async Task<StandbyStatus> ChangePhaseAsync(Phase phase)
+    {
+        var status = await WaitAsync("a response", static _ => true);
+        var attempt = status.State.Attempt + (phase == Phase.Requested ? 1u : 0);
+        var change = new PhaseChange { Attempt = attempt, Phase = phase, TimeoutMs = 300_000 };
+        var request = new StandbyChange { ClusterId = status.Header.ClusterId, Phase = change };
+        return await StandbyCalls.CallAsync(member => new Protocol.V1.Standby.StandbyClient(member).ChangeAsync(request));
+    }
+
+    /// <summary>As <c>etcdctl alarm disarm</c>.</summary>
+    public async Task DisarmAsync()
+    {
+        var source = new Maintenance.MaintenanceClient(SourceCalls);
+        foreach (var alarm in (await source.AlarmAsync(new())).Alarms)
+            await source.AlarmAsync(new() { Action = AlarmAction.Deactivate, Alarm = alarm.Alarm, MemberID = alarm.MemberID });
+    }
+
+    /// <summary>Starts the stopped etcd, and waits for a read, because its health check fails while it is frozen.</summary>
+    public Task RestartFrozenEtcdAsync()
+    {
+        Source.Restart(Source.Members[0]);
+        return Until.NoProblemAsync("etcd serves reads", TimeSpan.FromMinutes(1), async _ =>
+            (await new KV.KVClient(SourceCalls).RangeAsync(new() { Key = Bytes("probe") })).Header is null ? "no header" : null);
     }
 
     public Task<CommandRun> PromoteAsync(params string[] flags) => PromoteAsync(expected: 0, flags);
