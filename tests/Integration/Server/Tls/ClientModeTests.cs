@@ -157,6 +157,18 @@ public sealed class ClientModeTests : IAsyncLifetime
         await Assert.ThrowsAsync<RpcException>(() => keys.RangeAsync(new() { Key = Key }).ResponseAsync);
     }
 
+    [Fact]
+    public async Task The_identity_says_whether_certificates_name_users()
+    {
+        await using var plain = await InProcessServer.StartAsync("--initial-cluster-state=await");
+        foreach (var server in new[] { _server, plain })
+        {
+            using var peer = GrpcChannel.ForAddress(server.PeerUrl);
+            var identity = await new Protocol.V1.Bootstrap.BootstrapClient(peer).IdentityAsync(new());
+            Assert.Equal((true, server == _server), (identity.HasHasCertificateUsers, identity.HasCertificateUsers));
+        }
+    }
+
     private static async Task<StatusCode> CodeOfAsync(Task request) => (await Assert.ThrowsAsync<RpcException>(() => request)).StatusCode;
 
     private async Task<Auth.AuthClient> EnableAuthenticationAsync()
