@@ -68,11 +68,12 @@ public sealed class MixedVersionTests
     [InlineData(Release.Third, 76)]
     [InlineData(Release.Fourth, 76)]
     [InlineData(Release.Fifth, 76)]
+    [InlineData(Release.Sixth, 76)]
     public async Task Upgrades_and_rolls_back_until_the_version_rises(string release, int exitCode)
     {
-        var old = new Release(release).Server.With(release == Release.Fifth ? ["--log-retention=0"] : []);
+        var old = new Release(release).Server.With(release is Release.Fifth or Release.Sixth ? ["--log-retention=0"] : []);
         await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
-        if (release is Release.Fourth or Release.Fifth)
+        if (release is Release.Fourth or Release.Fifth or Release.Sixth)
             await cluster.WaitForLatestVersionAsync();
         await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog);
 
@@ -82,18 +83,6 @@ public sealed class MixedVersionTests
         await ReplaceAsync(cluster, last, old);
         Assert.Equal(exitCode, await last.Process.WaitForExitAsync());
         Assert.Matches("Start the version that wrote|A newer version of this software wrote", last.Process.Output);
-    }
-
-    /// <summary>The next cluster version moves this release to the test above.</summary>
-    [Theory]
-    [InlineData(Release.Sixth)]
-    public async Task A_release_with_the_latest_cluster_version_can_return_without_a_hold(string release)
-    {
-        var old = new Release(release).Server.With("--log-retention=0");
-        await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
-        await cluster.WaitForLatestVersionAsync();
-
-        await RollAsync(cluster, WithoutSpareLog, old, WithoutSpareLog);
     }
 
     /// <summary>Before cluster version 7, a change of the roles rejects the writes that are in flight.</summary>

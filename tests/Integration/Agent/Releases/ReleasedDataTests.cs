@@ -76,6 +76,33 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_standby_of_the_sixth_release_records_no_progress_until_its_version_is_raised()
+    {
+        UseDirectory(Release.Sixth, "standby");
+        var program = ServerProgram.Raft with { ReadyPath = "/readyz/follows_leader?voter" };
+        _cluster.Program = program.With("--hold-cluster-version");
+        await StartAsync();
+        var channel = _cluster.GetChannel(Member);
+
+        Assert.Equal(ClusterVersion.Standby, (await ReportAsync(progress: null)).ClusterVersion);
+        Assert.Equal(StatusCode.FailedPrecondition, (await Assert.ThrowsAsync<RpcException>(() => ReportAsync(new()))).StatusCode);
+
+        await Member.Process!.TerminateAsync();
+        await Member.Process.DisposeAsync();
+        _cluster.Program = program;
+        await StartAsync();
+        await _cluster.WaitForLatestVersionAsync();
+        Assert.NotNull((await ReportAsync(new())).State.Report.Comparison);
+
+        async Task<StandbyStatus> ReportAsync(ComparisonProgress? progress)
+        {
+            var (status, root) = (await SampleData.ReadStandbyAsync(channel), await SampleData.LogInAsync(channel));
+            return await new Standby.StandbyClient(channel).ChangeAsync(
+                new() { ClusterId = status.Header.ClusterId, Report = new() { Report = new() { Comparison = progress } } }, root);
+        }
+    }
+
+    [Fact]
     public async Task Completes_a_migration_that_a_crash_has_interrupted()
     {
         UseDirectory(Release.First, "killed");

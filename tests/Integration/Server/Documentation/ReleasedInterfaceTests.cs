@@ -40,6 +40,7 @@ public sealed class ReleasedInterfaceTests
                 Fields(Load(file)["spec"]["versions"][0]["schema"]["openAPIV3Schema"], $"crd {Path.GetFileName(file).Split('.')[0]} ")),
             .. Directory.GetDirectories(Repository.Find("charts")).SelectMany(chart =>
                 Fields(Load(Path.Combine(chart, "values.schema.json")), $"chart {Path.GetFileName(chart)} ")),
+            .. Enumerable.Range(1, (int)ClusterVersion.Latest).Select(version => $"version {version}"),
             .. Reasons().Select(reason => $"reason {reason}"),
             .. Matches(Repository.Find("Makefile"), "(?m)^([a-z0-9-]+):").Select(target => $"make {target}"),
         ];
@@ -64,8 +65,8 @@ public sealed class ReleasedInterfaceTests
             {
                 if (!released.Contains(Describe(field)))
                 {
-                    var command = Command.Parser.ParseFrom(Encode([.. path, field]));
-                    Assert.True(ClusterVersion.RequiredBy(command) > ClusterVersion.Initial, $"RequiredBy ignores {field.FullName}");
+                    var version = ClusterVersion.RequiredBy(Command.Parser.ParseFrom(Encode([.. path, field])));
+                    Assert.False(released.Contains($"version {version}"), $"RequiredBy ignores {field.FullName}");
                 }
                 else if (field.FieldType == FieldType.Message)
                 {
