@@ -75,6 +75,23 @@ spec:
         summary: Standby {{ $cluster }} is more than a minute behind its source.
         description: A forced promotion would lose the later writes. Once the source has compacted them, the standby cannot catch up.
         runbook_url: {{ $runbooks }}/RaftStandbyLagging.md
+    # Another standby's promotion stalls this one until it is abandoned, by default for up to two minutes.
+    - alert: RaftStandbyStalled
+      expr: min by (namespace, cluster) (raft_server_standby_stalled{ {{- $of -}} }) == 1
+      for: 5m
+      labels: {severity: warning}
+      annotations:
+        summary: Standby {{ $cluster }} has stopped following its source.
+        description: It keeps its data, but does not continue by itself. The Following condition names the cause.
+        runbook_url: {{ $runbooks }}/RaftStandbyStalled.md
+    - alert: RaftSourceNotReleased
+      expr: min by (namespace, cluster) (raft_server_standby_release_pending{ {{- $of -}} }) == 1
+      for: 2m
+      labels: {severity: critical}
+      annotations:
+        summary: The source of standby {{ $cluster }} may still be frozen.
+        description: The agent has not lifted the freeze of an abandoned promotion. While it lasts, neither cluster accepts writes.
+        runbook_url: {{ $runbooks }}/RaftSourceNotReleased.md
     - alert: RaftDataCorrupt
       expr: max by (namespace, cluster) (raft_server_corrupt_alarms{ {{- $of -}} }) > 0
       labels: {severity: critical}

@@ -86,6 +86,12 @@ public sealed partial class AlertTests
             [$"raft_archive_lag_seconds{{{OfCluster}}} 600x200"], [$"raft_archive_lag_seconds{{{OfCluster}}} 10x200"], "10m 0s"),
         new("RaftStandbyLagging",
             [$"raft_server_standby_lag_seconds{{{OfMember}}} 61x200"], [$"raft_server_standby_lag_seconds{{{OfMember}}} 59x200"]),
+        new("RaftStandbyStalled",
+            [$"raft_server_standby_stalled{{{OfMember}}} 1x200"],
+            [$"raft_server_standby_stalled{{{OfMember}}} 0x146 1x3 0x50"]), // for the three minutes before the evaluation
+        new("RaftSourceNotReleased",
+            [$"raft_server_standby_release_pending{{{OfMember}}} 1x200"],
+            [$"raft_server_standby_release_pending{{{OfMember}}} 0x148 1x1 0x50"]),
         new("RaftOperatorDown",
             [$"raft_operator_leading{{{OfOperator},pod=\"a\"}} 0x200"],
             [$"raft_operator_leading{{{OfOperator},pod=\"a\"}} 0x200", $"raft_operator_leading{{{OfOperator},pod=\"b\"}} 1x200"]),
