@@ -1056,7 +1056,7 @@ spec:
                           format: int32
                           minimum: 1
                           maximum: 2147483647
-                          description: Longest time for which a planned promotion freezes a source that is still running, before it gives up.
+                          description: Longest time for which a planned promotion freezes a running source, unless a user has confirmed its stop.
                           default: 120
                       required:
                         - endpoints
@@ -1286,7 +1286,7 @@ spec:
                       description: At updatedAt, the standby had all writes of the source that were older than this many seconds.
                     sourceResponds:
                       type: boolean
-                      description: Whether the source responds, which rules out a forced promotion.
+                      description: Whether the source responds, even to a stalled standby. This rules out a forced promotion.
                     sourceIsEtcd:
                       type: boolean
                       description: Whether the source is etcd, which a user must stop during a promotion.

@@ -47,7 +47,7 @@ public sealed class FollowSpec
     [Description("Secret (username, password) of a user with the root role in the source.")]
     public LocalReference? UserSecretRef { get; set; }
 
-    [Description("Longest time for which a planned promotion freezes a source that is still running, before it gives up.")]
+    [Description("Longest time for which a planned promotion freezes a running source, unless a user has confirmed its stop.")]
     [RangeMinimum(1)]
     [DefaultValue(DefaultPromotionTimeoutSeconds)]
     public int PromotionTimeoutSeconds { get; set; } = DefaultPromotionTimeoutSeconds;

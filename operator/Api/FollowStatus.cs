@@ -19,7 +19,7 @@ public sealed record FollowStatus
     [Description("At updatedAt, the standby had all writes of the source that were older than this many seconds.")]
     public long LagSeconds { get; set; }
 
-    [Description("Whether the source responds, which rules out a forced promotion.")]
+    [Description("Whether the source responds, even to a stalled standby. This rules out a forced promotion.")]
     public bool SourceResponds { get; set; }
 
     [Description("Whether the source is etcd, which a user must stop during a promotion.")]
@@ -62,4 +62,7 @@ public static class StandbyPhases
     public static bool IsStandby(this FollowStatus? status) => status is { Phase: not (Promoted or Frozen) };
 
     public static bool IsPromoting(this FollowStatus? status) => status?.Phase is Requested or Freezing or Drained or Confirmed;
+
+    /// <summary>Whether an abandoned promotion may still freeze the source.</summary>
+    public static bool IsReleasePending(this FollowStatus? status) => status is { Phase: Following or Stalled, SourceMayBeFrozen: true };
 }

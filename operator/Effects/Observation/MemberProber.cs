@@ -89,6 +89,7 @@ internal static class MemberProber
         {
             HasAgent = standby.HasAgent,
             Problem = state.Stall ?? (report.Problem is [_, ..] problem ? problem : null),
+            IsUnwatched = state.IsUnwatched,
             CurrentAt = DateTimeOffset.FromUnixTimeMilliseconds(state.CurrentUnixMs),
         };
     }

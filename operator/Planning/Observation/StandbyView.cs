@@ -10,8 +10,11 @@ internal sealed record StandbyView(FollowStatus Status)
     /// <summary>Whether an agent has reported recently.</summary>
     public bool HasAgent { get; init; }
 
-    /// <summary>Why the agent cannot follow, or null.</summary>
+    /// <summary>Why the agent cannot follow, or cannot complete the promotion, or null.</summary>
     public string? Problem { get; init; }
+
+    /// <summary>Whether the agent has not watched etcd from its freeze to its stop, and therefore does not promote.</summary>
+    public bool IsUnwatched { get; init; }
 
     /// <summary>The standby has all writes of the source up to this time.</summary>
     public DateTimeOffset CurrentAt { get; init; }

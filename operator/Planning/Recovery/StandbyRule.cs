@@ -12,18 +12,30 @@ namespace Raft.Operator.Planning.Recovery;
 /// </summary>
 internal static class StandbyRule
 {
+    /// <summary>Why a forced promotion is refused, and how to proceed.</summary>
+    public const string ForceRefusal =
+        "the source has responded within the last 10 s. Use a planned promotion, or stop the source and wait 10 s. If the wrong source "
+        + "responds, correct or remove spec.bootstrap.follow, or stop that source, and wait 10 s. If another standby has frozen the source "
+        + "and is lost, release the source with `etcdctl alarm disarm` or `kubectl raft promote SOURCE --force`; this standby then follows "
+        + "again, and can be promoted as planned.";
+
     public static Step? RunAgent(ClusterView view)
     {
         var (cluster, observed, own) = (view.Desired.Cluster, view.Observation.Bootstrap, view.OwnFollowAgent);
         if (!view.NeedsFollowAgent)
         {
             // Only the agent ends a promotion, and releases the source.
-            var isBusy = view.StandbyStatus.IsPromoting() || (view.StandbyStatus.IsStandby() && view.StandbyStatus!.SourceMayBeFrozen);
+            var isBusy = view.StandbyStatus.IsPromoting() || view.StandbyStatus.IsReleasePending();
             return own is null || isBusy ? null : new StandbyStep.DeleteFollowAgent("the cluster has no source to follow", own.Uid);
         }
 
         if (observed.Image is not { } image || observed.FollowAgent != own)
             return null;
+
+        // A new agent cannot vouch for an etcd that has stopped, so an update waits while the promotion relies on the running one.
+        if (own is not null && view.StandbyStatus.IsPromoting() && view.Standby is null or { HasAgent: true, IsUnwatched: false })
+            return null;
+
         var desired = AgentBuilder.Deployment(BootstrapWorkloads.Follow(cluster), image);
         return own?.Matches(desired) == true ? null : new StandbyStep.ApplyFollowAgent("running the agent for the source", desired);
     }
@@ -65,7 +77,7 @@ internal static class StandbyRule
 
     private static string? FindObstacle(ClusterView view, PromotionRequest request, FollowStatus status) => request.Action switch
     {
-        PromotionAction.Force when status.SourceResponds => "the source still responds; stop it, or use a planned promotion",
+        PromotionAction.Force when status.SourceResponds => ForceRefusal,
         PromotionAction.Force => status.Revision == request.Number ? null : "the revision has changed since the approval",
         _ when !status.IsStandby() => "the cluster is not a standby",
         PromotionAction.Confirm => status.Attempt == request.Number && status.Phase == StandbyPhases.Drained

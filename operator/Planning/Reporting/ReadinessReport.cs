@@ -50,7 +50,7 @@ internal static class ReadinessReport
 
         // A source or an agent that restarts interrupts the standby only for a moment.
         if (conditions.FirstOrDefault(StandbyReport.IsProblem) is { } stop
-            && (stop.Reason == StandbyPhases.Stalled || now >= stop.LastTransitionTime?.AddSeconds(60)))
+            && (stop.Reason is StandbyPhases.Stalled or StandbyReport.Unwatched || now >= stop.LastTransitionTime?.AddSeconds(60)))
             return ReadyState.Stalled(Read(stop.Type));
         if (FindVolumeObstacle(view, conditions) is { } fixedSize)
             return ReadyState.Stalled(fixedSize);

@@ -13,6 +13,18 @@ internal static class StandbyReport
     /// <summary>Precedes the command in a message. The plugin shows only the text before it.</summary>
     public const string Approval = " To approve, run: ";
 
+    /// <summary>The reason while a user must stop etcd, and confirm that.</summary>
+    public const string AwaitingStop = "AwaitingStop";
+
+    /// <summary>The reason while the agent cannot rule out that the stopped etcd has accepted writes.</summary>
+    public const string Unwatched = "Unwatched";
+
+    /// <summary>The reason while a promotion waits although a user has confirmed the stop of etcd.</summary>
+    public const string PromotionBlocked = "PromotionBlocked";
+
+    public const string PendingRelease =
+        "the release of the source is pending, so it may still be frozen; the agent releases it once both are running";
+
     /// <summary>Each status update triggers a reconciliation, so reporting every new revision would cause a busy loop.</summary>
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
 
@@ -37,13 +49,8 @@ internal static class StandbyReport
             false, StandbyPhases.Frozen,
             "The cluster is frozen for the promotion of its standby. Releasing it by force raises the revision. If the standby has been "
             + $"promoted, its writes are lost, and it must stay off.{Command(view, PromotionAction.Force, frozen.Status.Revision)}"),
-        { Status: { Phase: StandbyPhases.Drained, SourceIsEtcd: true } status } => new(
-            true, "AwaitingStop",
-            "etcd is frozen, and the standby has all its writes. Stop all members of etcd."
-            + Command(view, PromotionAction.Confirm, status.Attempt)),
-        { HasAgent: true } standby when standby.Status.IsPromoting() =>
-            new(true, "Promoting", $"the promotion is in the phase {standby.Status.Phase}"),
-        { Status.SourceResponds: true } standby => new(true, StandbyPhases.Following, Describe(standby.Status)),
+        { HasAgent: true } standby when standby.Status.IsPromoting() => ExplainPromotion(view, standby),
+        { Status: { Phase: StandbyPhases.Following, SourceResponds: true } status } => new(true, StandbyPhases.Following, Describe(status)),
         var standby => ExplainStop(view, standby),
     };
 
@@ -57,7 +64,40 @@ internal static class StandbyReport
 
     private static string Describe(FollowStatus status) => "the cluster follows its source, and rejects writes"
         + (status.OldPasswords ? "; users have changed in the source, so passwords may differ" : "")
-        + (status.AbandonedBecause is { } reason ? $"; the last promotion was abandoned: {reason}" : "");
+        + DescribeAbandonment(status);
+
+    private static string DescribeAbandonment(FollowStatus status) =>
+        (status.AbandonedBecause is { } reason ? $"; the last promotion was abandoned: {reason}" : "")
+        + (status.IsReleasePending() ? $"; {PendingRelease}" : "");
+
+    private static Finding ExplainPromotion(ClusterView view, StandbyView standby)
+    {
+        var (status, cancel) = (standby.Status, $"`kubectl raft promote {view.Desired.Names.Cluster} --cancel`");
+        var problem = standby.Problem is null ? "" : $" The agent reports: {standby.Problem}.";
+        return standby switch
+        {
+            { IsUnwatched: true } => new(
+                false, Unwatched,
+                $"The standby does not serve: {standby.Problem}. Start etcd again, which stays frozen, wait until this message disappears, "
+                + "and stop it again. Or promote by force, "
+                + (status.SourceResponds ? "once etcd has been silent for 10 s." : $"with `--force`. {OfferForce(view, standby)}")),
+            { Status: { Phase: StandbyPhases.Drained, SourceIsEtcd: true } } => new(
+                true, AwaitingStop,
+                (status.SourceResponds
+                    ? $"etcd is frozen, and the standby has all its writes.{problem} Stop all members of etcd."
+                    : $"etcd was frozen, and no longer responds.{problem} Make sure that all its members have stopped.")
+                + Command(view, PromotionAction.Confirm, status.Attempt)),
+            { Status: { Phase: StandbyPhases.Confirmed, SourceIsEtcd: true }, Problem: not null } => new(
+                false, PromotionBlocked,
+                $"etcd is frozen, and the standby does not serve yet.{problem} The promotion completes by itself once all members of etcd "
+                + $"have stopped. To return to etcd, run {cancel}."),
+            _ => new(true, "Promoting", $"{DescribePhase(status)}.{problem} To abandon it, run {cancel}."),
+        };
+    }
+
+    private static string DescribePhase(FollowStatus status) =>
+        $"The promotion is in the phase {status.Phase}. The standby does not serve yet, and "
+        + (status.SourceMayBeFrozen ? "the source may be frozen" : "has not frozen the source");
 
     private static Finding ExplainStop(ClusterView view, StandbyView standby)
     {
@@ -68,14 +108,22 @@ internal static class StandbyReport
             _ when StandbyRule.FindAgentProblem(view) is { } problem => (problem.Reason, problem.Message),
             _ => ("AgentNotRunning", $"no agent reports; see `kubectl logs deployment/{view.Desired.Names.FollowDeployment}`"),
         };
+        var status = standby.Status;
+        var state = status.IsPromoting()
+            ? $"{DescribePhase(status)}. The agent is missing: {cause}.{(status.SourceIsEtcd ? " Keep etcd running meanwhile." : "")}"
+            : $"The standby keeps its data, but does not follow: {cause}{DescribeAbandonment(status)}.";
+        var force = status.SourceResponds ? $"A forced promotion is refused: {StandbyRule.ForceRefusal}" : OfferForce(view, standby);
+        return new(false, reason, $"{state} {force}");
+    }
+
+    private static string OfferForce(ClusterView view, StandbyView standby)
+    {
         var loss = string.Create(
             CultureInfo.InvariantCulture,
             $"A forced promotion at revision {standby.Status.Revision} may lose the source's writes since {standby.CurrentAt:u}.");
         loss += standby.HasAgent ? "" : " Without an agent, nothing has checked that the source is off.";
-        return new(
-            false, reason,
-            $"The standby keeps its data, but does not follow: {cause}. {loss} It raises the revision, and the source must stay off."
-            + Command(view, PromotionAction.Force, standby.Status.Revision));
+        return $"{loss} It raises the revision, and the source must stay off."
+            + Command(view, PromotionAction.Force, standby.Status.Revision);
     }
 
     private static string Command(ClusterView view, PromotionAction action, long number) =>

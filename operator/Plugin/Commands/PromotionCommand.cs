@@ -4,6 +4,7 @@ using System.CommandLine;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning;
+using Raft.Operator.Planning.Recovery;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
 
@@ -57,9 +58,11 @@ internal static class PromotionCommand
     private static async Task ForceAsync(Invocation call, RaftCluster cluster, FollowStatus standby)
     {
         if (standby.SourceResponds)
-            throw new PluginException("the source has responded within the last 10 s; stop it and wait, or promote without --force");
+            throw new PluginException(StandbyRule.ForceRefusal);
 
-        call.Confirm(standby.IsPromoting() ? "The source must stay off. The revision is raised." : Explain(cluster));
+        var statesLoss =
+            Invocation.Condition(cluster, ConditionTypes.Following) is { Status: false, Reason: not StandbyReport.PromotionBlocked };
+        call.Confirm(statesLoss ? Explain(cluster) : "Writes may be lost. The source must stay off. The revision is raised.");
         if (await RequestAsync(call, cluster, PromotionAction.Force, standby.Revision, static current => !current.RejectsWrites()))
             call.Say($"{cluster.Name()} accepts writes. Restart applications that hold locks or leases, and take a backup.");
     }
@@ -70,8 +73,9 @@ internal static class PromotionCommand
             return;
 
         await call.WaitAsync<RaftCluster>(
-            cluster.Name(), static current => current.Status.Standby?.SourceMayBeFrozen == true ? "waiting to release the source" : null);
-        call.Say("The promotion has been abandoned, and the source accepts writes.");
+            cluster.Name(), static current => current.Status.Standby.IsReleasePending() ? StandbyReport.PendingRelease : null,
+            afterTimeout: "but the promotion has been abandoned");
+        call.Say($"The promotion has been abandoned, and {cluster.Name()} does not freeze its source.");
     }
 
     private static async Task PromoteAsync(Invocation call, RaftCluster cluster, FollowStatus standby)
@@ -80,13 +84,18 @@ internal static class PromotionCommand
         if (call.Get(Stopped))
         {
             if (standby.Phase is not (StandbyPhases.Drained or StandbyPhases.Confirmed))
-                throw new PluginException($"etcd is not frozen; start it, and promote from the beginning: {Explain(cluster)}");
+            {
+                throw new PluginException(
+                    $"no promotion awaits the stop of etcd; start it if it has stopped, and run `kubectl raft promote {name}`: "
+                    + Explain(cluster));
+            }
+
             if (!await RequestAsync(call, cluster, PromotionAction.Confirm, attempt, static now => now?.Phase != StandbyPhases.Drained))
                 return;
         }
         else if (!standby.IsPromoting())
         {
-            if (!standby.SourceResponds)
+            if (standby is { SourceResponds: false } or { Phase: StandbyPhases.Stalled })
                 throw new PluginException(Explain(cluster));
 
             call.Confirm($"{name} is {Describe(standby)}. The source will reject all writes from now on.");
@@ -97,9 +106,13 @@ internal static class PromotionCommand
 
         cluster = await call.WaitAsync<RaftCluster>(name, current => current.Status.Standby switch
         {
-            { Phase: StandbyPhases.Promoted } or { Phase: StandbyPhases.Drained, SourceIsEtcd: true } => null,
-            var status when status.IsPromoting() => Explain(current),
-            var status => throw new PluginException($"the promotion was abandoned, and the source is released: {status?.AbandonedBecause}"),
+            { Phase: StandbyPhases.Promoted } => null,
+            var status when !status.IsPromoting() => throw new PluginException(
+                $"the promotion was abandoned: {status?.AbandonedBecause}; {name} remains a standby, and "
+                + (status.IsReleasePending() ? StandbyReport.PendingRelease : "does not freeze its source")),
+            _ when NeedsUser(current) => throw new PluginException(Explain(current)),
+            _ when Invocation.Condition(current, ConditionTypes.Following)?.Reason == StandbyReport.AwaitingStop => null,
+            _ => Explain(current),
         });
         call.Say(cluster.Status.Standby!.Phase == StandbyPhases.Promoted
             ? $"{name} has been promoted at revision {cluster.Status.Standby.Revision}. Its source stays frozen."
@@ -123,6 +136,11 @@ internal static class PromotionCommand
                 "the operator has rejected the request, because the state has changed or a member is unhealthy; the events in "
                 + $"`kubectl describe raftcluster {cluster.Name()}` have the cause");
     }
+
+    /// <summary>The operator reports a stall at once if waiting cannot help, and otherwise after a minute.</summary>
+    private static bool NeedsUser(RaftCluster cluster) =>
+        Invocation.Condition(cluster, ConditionTypes.Following) is { Status: false }
+        && Invocation.Condition(cluster, ConditionTypes.Stalled) is { Status: true };
 
     private static string Explain(RaftCluster cluster) =>
         Invocation.Condition(cluster, ConditionTypes.Following)?.Message.Split(StandbyReport.Approval)[0] ?? "waiting for the operator";

@@ -58,6 +58,7 @@ internal static class Remedies
             ? ByReason.GetValueOrDefault(condition.Reason ?? "", general)
         : condition is { Type: ConditionTypes.Stalled, Reason: "PodRejected" or "ClaimRejected" or "VolumesLost" or VolumeReport.TooSmall }
             ? FollowMessage
+        : condition is { Type: ConditionTypes.Following, Reason: StandbyReport.Unwatched or StandbyReport.PromotionBlocked } ? FollowMessage
         : StandbyReport.IsProblem(condition) ? "remove the cause; only if the source is gone for good, use `kubectl raft promote --force`"
         : condition is { Type: ConditionTypes.MovingVolumes, Reason: VolumeReport.CannotStart }
             ? "provide a node and a volume for it; if you have changed spec.storage, reverting that ends the move"

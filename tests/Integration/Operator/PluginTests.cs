@@ -56,6 +56,25 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
         await AssertFailsAsync(server.Kubeconfig, $"plan sample -f \"{path}\"", "unknown field \"spec.here\"");
     }
 
+    [Theory]
+    [InlineData("--force --yes", "Stalled", "Stalled", "correct or remove spec.bootstrap.follow")]
+    [InlineData("--yes", "Stalled", "Stalled", "the state of both sides")]
+    [InlineData("--yes", "Drained", "Unwatched", "the state of both sides")]
+    [InlineData("--yes", "Confirmed", "PromotionBlocked", "the state of both sides")]
+    [InlineData("--source-stopped", "Following", "Following", "run `kubectl raft promote sample`: the state of both sides")]
+    public async Task A_promotion_that_needs_a_user_gives_one_message(string flags, string phase, string reason, string expected)
+    {
+        const string Common = "\"message\": \"the state of both sides\", \"lastTransitionTime\": \"2026-01-01T00:00:00Z\"";
+        var follows = reason == "Following";
+        await PatchStatusAsync("raftcluster/sample", $$"""
+            {"clusterId": "c1", "standby": {"phase": "{{phase}}", "sourceResponds": true, "sourceIsEtcd": true, "sourceMayBeFrozen": true},
+             "conditions": [{"type": "Following", "status": "{{follows}}", "reason": "{{reason}}", {{Common}} },
+                            {"type": "Stalled", "status": "{{!follows}}", "reason": "{{reason}}", {{Common}} }]}
+            """);
+
+        await AssertFailsAsync(server.Kubeconfig, $"promote sample {flags}", expected);
+    }
+
     [Fact]
     public async Task A_missing_permission_gives_one_message()
     {

@@ -50,6 +50,16 @@ internal sealed record ClusterOperation(string Name, Func<OperatorSimulation, Ac
             run.Standby.IsSourceRunning = false;
             return () => run.Standby.IsSourceRunning = true;
         }),
+        new("stall the standby", run =>
+        {
+            run.Standby.IsStalled = true;
+            return () => run.Standby.IsStalled = false;
+        }),
+        Once("lose the agent and the source", run =>
+        {
+            run.Standby.Restart();
+            run.Standby.IsSourceRunning = false;
+        }),
         Set("remove the source", spec => spec.Bootstrap, (spec, value) => spec.Bootstrap = value, null),
         Set("change the source", spec => spec.Bootstrap, (spec, value) => spec.Bootstrap = value, Follow("http://other:2379")),
     ];

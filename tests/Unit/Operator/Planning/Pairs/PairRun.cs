@@ -40,6 +40,7 @@ internal sealed class PairRun
             spec.Bootstrap = isStandby ? ClusterOperation.Follow("http://source:2379") : null;
         }));
         _run.Kubernetes.Scheduler.HasZonalVolumes = pool.HasZonalVolumes;
+        _run.Standby.IsSourceEtcd = seed % 2 == 1;
         AddNodes(pool.Nodes);
         _run.Settle();
         _run.Timeline.Clear();
@@ -149,7 +150,9 @@ internal sealed class PairRun
     private bool TryUnblock()
     {
         _run.Log($"user: reads {_run.Plan().Step.Reason}; {Remedy}");
-        if (_run.Cluster.Status.Bootstrapped == true && _run.Standby.IsInterrupted)
+        if (_run.Standby.AwaitsStop)
+            StopEtcd();
+        else if (_run.Cluster.Status.Bootstrapped == true && _run.Standby.IsInterrupted)
             RepairStandby();
         else if (Spec.Hibernated == true)
             _run.ChangeSpec(spec => spec.Hibernated = false);
@@ -162,21 +165,28 @@ internal sealed class PairRun
         return true;
     }
 
+    private void StopEtcd()
+    {
+        _run.Standby.IsSourceRunning = false;
+        _run.Standby.Request(PromotionAction.Confirm);
+    }
+
     private void RepairStandby()
     {
-        if (_run.Random.Next(2) == 0)
+        if (!_run.Standby.View!.Status.SourceResponds && _run.Random.Next(2) == 0)
         {
             _run.Standby.Request(PromotionAction.Force);
             return;
         }
 
-        _run.Standby.IsSourceRunning = true;
+        (_run.Standby.IsSourceRunning, _run.Standby.IsStalled) = (true, false);
         _run.ChangeSpec(spec => (spec.Bootstrap, spec.Hibernated) = (ClusterOperation.Follow("http://source:2379"), false));
     }
 
     private bool Apply(string remedy)
     {
         var isUntouched = Spec is { Replicas: 3, Version: "1", Storage: { StorageClassName: "fast", Size: "8Gi" } }
+            && (Spec.Bootstrap is null || _run.Cluster.Status.Bootstrapped == true) // a recreated standby must not import over its data
             && _founders.TrueForAll(id => _run.Raft.Members.Exists(member => member.Id == id))
             && _run.Kubernetes.Claims.Values.All(claim => !claim.Terminating && claim.Size.Equals(_run.Desired.StorageSize));
         Assert.False(isUntouched, $"reverting has not ended the change: {remedy}");

@@ -15,27 +15,45 @@ internal sealed class StandbyAgent(OperatorSimulation run)
     private long _attempt;
     private bool _isRequested;
 
+    /// <summary>Whether the current agent has checked the frozen source while that was running.</summary>
+    private bool _hasWatched;
+
     public AgentDeploymentView? Deployment { get; private set; }
 
     public bool IsSourceRunning { get; set; } = true;
 
+    /// <summary>Whether a user must stop the source during a promotion, and confirm that.</summary>
+    public bool IsSourceEtcd { get; set; }
+
+    /// <summary>Whether the agent cannot follow, although the source may respond.</summary>
+    public bool IsStalled { get; set; }
+
     public bool IsSourceFrozen { get; private set; }
 
-    public bool IsInterrupted => View?.Status is { Phase: not Promoted, SourceResponds: false };
+    public bool IsInterrupted => View?.Status is { Phase: Stalled } or { Phase: not Promoted, SourceResponds: false };
+
+    public bool AwaitsStop => IsEtcdDrained && View!.Status.SourceResponds;
 
     /// <summary>Whether the next second changes the phase or releases the source.</summary>
-    public bool IsBusy => View?.Status is { SourceResponds: true } status && (status.IsPromoting() || IsSourceFrozen);
+    public bool IsBusy => View?.Status is { SourceResponds: true } status && !AwaitsStop && (status.IsPromoting() || IsSourceFrozen);
+
+    private bool IsEtcdDrained => IsSourceEtcd && _phase is Drained or Confirmed;
 
     public StandbyView? View => _phase is null ? null : new(new()
     {
-        Phase = _phase,
+        Phase = _phase == Following && IsStalled ? Stalled : _phase,
         Attempt = _attempt,
         Revision = 7,
         Compared = true,
         SourceResponds = _phase != Promoted && IsSourceRunning && Deployment is not null,
+        SourceIsEtcd = IsSourceEtcd,
         SourceMayBeFrozen = IsSourceFrozen,
     })
-    { HasAgent = Deployment is not null };
+    {
+        HasAgent = Deployment is not null,
+        IsUnwatched = IsEtcdDrained && !IsSourceRunning && !_hasWatched,
+        Problem = IsStalled ? "the login was rejected" : _phase == Confirmed && IsSourceEtcd && IsSourceRunning ? "etcd responds" : null,
+    };
 
     public void Import()
     {
@@ -59,6 +77,7 @@ internal sealed class StandbyAgent(OperatorSimulation run)
         {
             case StandbyStep.ApplyFollowAgent apply:
                 Assert.True(_phase != Promoted, "an agent is started for a promoted cluster");
+                Assert.False(IsEtcdDrained && _hasWatched, "the agent is restarted while it vouches for etcd");
                 Deployment = AgentDeploymentView.From(apply.Deployment, []) with { Uid = Deployment?.Uid ?? run.Kubernetes.NextUid() };
                 break;
             case StandbyStep.DeleteFollowAgent delete when delete.Uid == Deployment?.Uid:
@@ -74,12 +93,28 @@ internal sealed class StandbyAgent(OperatorSimulation run)
         }
     }
 
+    /// <summary>Kubernetes replaces the agent's pod.</summary>
+    public void Restart() => _hasWatched = false;
+
     public void Tick()
     {
-        if (Deployment is null || !IsSourceRunning || run.Raft.LeaderId is null)
+        if (Deployment is null || run.Raft.LeaderId is null)
             return;
-        IsSourceFrozen = _phase is Freezing or Drained or Confirmed or Promoted;
-        _phase = _phase switch { Requested => Freezing, Freezing => Drained, Drained => Confirmed, Confirmed => Promoted, _ => _phase };
+        if (!IsSourceRunning)
+        {
+            _phase = IsSourceEtcd && _phase == Confirmed && _hasWatched ? Promoted : _phase;
+            return;
+        }
+
+        _hasWatched = IsSourceFrozen = _phase is Freezing or Drained or Confirmed or Promoted;
+        _phase = _phase switch
+        {
+            Requested => IsStalled ? Following : Freezing,
+            Freezing => Drained,
+            Drained when !IsSourceEtcd => Confirmed,
+            Confirmed when !IsSourceEtcd => Promoted,
+            _ => _phase,
+        };
     }
 
     private void Apply(PromotionRequest request)
@@ -93,6 +128,10 @@ internal sealed class StandbyAgent(OperatorSimulation run)
         else if (request.Action == PromotionAction.Cancel && request.Number == _attempt && _phase != Promoted)
         {
             _phase = Following;
+        }
+        else if (request.Action == PromotionAction.Confirm && request.Number == _attempt && _phase == Drained)
+        {
+            _phase = Confirmed;
         }
         else if (request.Action == PromotionAction.Begin && request.Number == _attempt + 1 && _phase == Following)
         {
