@@ -117,6 +117,7 @@ internal sealed record ClusterOperation(string Name, Func<OperatorSimulation, Ac
     {
         DeleteStatefulSet(run);
         run.Kubernetes.Objects.Clear();
+        run.Standby.DeleteWithOwner();
         foreach (var claim in run.Kubernetes.Claims.Values)
             (claim.ClusterUid, claim.WasRetained) = ("earlier", true);
         (run.Cluster.Status, run.Cluster.Metadata.Annotations) = (new(), null);

@@ -96,6 +96,9 @@ internal sealed class StandbyAgent(OperatorSimulation run)
     /// <summary>Kubernetes replaces the agent's pod.</summary>
     public void Restart() => _hasWatched = false;
 
+    /// <summary>Kubernetes deletes the Deployment of a deleted RaftCluster.</summary>
+    public void DeleteWithOwner() => (Deployment, _hasWatched) = (null, false);
+
     public void Tick()
     {
         if (Deployment is null || run.Raft.LeaderId is null)
