@@ -56,6 +56,10 @@ internal sealed class PairRun
     /// <summary>Longer than the operator waits for a pod. Once it has stalled, shorter than the pause before it tries again.</summary>
     private TimeSpan Patience => TimeSpan.FromMinutes(Remedy is null && _run.Cluster.Status.Withdrawal is null ? 12 : 4);
 
+    /// <summary>A recreated standby must not import over its data, so the operator does nothing until the user decides.</summary>
+    private bool HasExistingData =>
+        Finding.Read(_run.Cluster.Status.Conditions, ConditionTypes.BootstrapFailed) is { Status: true, Reason: "ExistingData" };
+
     private List<WorkerNode> Nodes => _run.Kubernetes.Scheduler.Nodes;
 
     private IEnumerable<Pod> VoterPods =>
@@ -186,8 +190,7 @@ internal sealed class PairRun
     private bool Apply(string remedy)
     {
         var isUntouched = Spec is { Replicas: 3, Version: "1", Storage: { StorageClassName: "fast", Size: "8Gi" } }
-            && (Spec.Bootstrap is null || _run.Cluster.Status.Bootstrapped == true) // a recreated standby must not import over its data
-            && _founders.TrueForAll(id => _run.Raft.Members.Exists(member => member.Id == id))
+            && !HasExistingData && _founders.TrueForAll(id => _run.Raft.Members.Exists(member => member.Id == id))
             && _run.Kubernetes.Claims.Values.All(claim => !claim.Terminating && claim.Size.Equals(_run.Desired.StorageSize));
         Assert.False(isUntouched, $"reverting has not ended the change: {remedy}");
         if (Regex.Match(remedy, @"set spec.version to (\w+)") is { Success: true } version)
@@ -211,7 +214,7 @@ internal sealed class PairRun
     private string? AssertNothingIsBlocked()
     {
         var voters = _run.Raft.Voters.Count();
-        if (_run.Plan().Step is not Step.Nothing && voters >= 3 && Spec.Version != "bad"
+        if (_run.Plan().Step is not Step.Nothing && voters >= 3 && Spec.Version != "bad" && !HasExistingData
             && VoterPods.Count(pod => pod is { Ready: true, Claim.Terminating: false }) == voters)
         {
             Assert.True(_run.Kubernetes.TryEvict(VoterPods.ElementAt(_run.Random.Next(voters))), "a waiting change blocks a drain");
