@@ -12,13 +12,13 @@ namespace Raft.Client;
 /// </param>
 public sealed class PasswordLogin(params Func<(string User, string Password)>[] candidates)
 {
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
     /// <summary>Work can outlast a token, which expires after five minutes by default.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
 
     /// <summary>From this age on, a token is replaced while it is still in use, so that a slow login delays no call.</summary>
     private static readonly TimeSpan RenewalAge = TimeSpan.FromSeconds(45);
-
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private volatile Token? _token;
     private volatile int _current;

@@ -21,7 +21,7 @@ internal static class AccessCheck
         bool isProtected;
         try
         {
-            await link.Source.ReadAsync(stop);
+            await link.Source.ReadFirstAsync(stop);
             isProtected = (await link.SourceUsers.ReadVersionAsync(known: default, stop)).IsEnabled;
         }
         catch (RpcException error)

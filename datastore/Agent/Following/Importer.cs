@@ -153,7 +153,7 @@ internal sealed class Importer(ImportTask task, Action<AgentStatus> report, ILog
         var source = Link.Source;
         try
         {
-            var state = await source.ReadAsync(stop);
+            var state = await source.ReadFirstAsync(stop);
             await source.CallAsync((member, options) => new Auth.AuthClient(member).UserListAsync(new(), options), stop);
             var alarms = await new SourceFreeze(source, Link.Standby, Link.Findings, logger).ListAllAlarmsAsync(state, stop);
             if (state.Own is { State.Serves: false } || alarms.Exists(static alarm => alarm.Alarm == AlarmType.Corrupt))

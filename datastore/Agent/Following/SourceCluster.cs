@@ -75,6 +75,17 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
     /// <summary>Reads the source, whichever cluster it is. The member that answers gets the later calls.</summary>
     public Task<SourceState> ReadAsync(CancellationToken stop) => members.RaceAsync(member => ReadAsync(member, stop));
 
+    /// <summary>The first read waits for the login, which can take longer than a call may. Other failures are reported at once.</summary>
+    public Task<SourceState> ReadFirstAsync(CancellationToken stop)
+    {
+        var retry = new Retry
+        {
+            Applies = static error => error is RpcException { StatusCode: StatusCode.DeadlineExceeded },
+            Patience = members.CurrentMember.Login is null ? TimeSpan.Zero : PasswordLogin.Timeout,
+        };
+        return retry.RunAsync(() => ReadAsync(stop), stop);
+    }
+
     public async Task<SourceState> ReadAsync(ulong clusterId, CancellationToken stop)
     {
         var state = await ReadAsync(stop);

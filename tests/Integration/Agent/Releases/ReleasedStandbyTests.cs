@@ -37,6 +37,7 @@ public sealed class ReleasedStandbyTests
             await member.Process!.TerminateAsync();
             cluster.Program = cluster.Program with { Path = ServerProgram.Raft.Path };
             cluster.Restart(member);
+            await cluster.WaitUntilReadyAsync();
         }
 
         var revision = await PutAsync(pair.SourceCalls, "between");
