@@ -12,7 +12,7 @@
 #   run.sh --part tenants      measures how a busy user delays a quiet one, in about 6 minutes
 #   run.sh --part control-plane  compares stores of 3 and 10 GB under 250 puts of 11 KB per second; this takes about an hour
 #   run.sh --part endurance    restarts, replaces, backs up and restores a store of 30 GB; this takes about 35 minutes, and 55 GB
-#   run.sh --part migration    moves a busy etcd with 3 GB to a standby; this takes about 30 minutes, and 30 GB
+#   run.sh --part migration    moves a busy etcd to a standby, nearby and 80 ms away, in about 4 minutes
 #   run.sh --part disk         measures the disk usage during 30 minutes of a workload shaped like Kubernetes
 #   run.sh --quick             runs one short round, which takes about three minutes
 #   run.sh --baseline PATH     also runs another build of this server

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Security.Cryptography;
 using Grpc.Core;
 using Raft.Benchmarks.Store;
@@ -25,8 +27,7 @@ internal sealed class PodLoad : IAsyncDisposable
     public PodLoad(StoreClient client, PodSamples samples, int pods, CancellationToken stop, int putsPerSecond = PutsPerSecond)
     {
         (_client, _samples, Pods, _end) = (client, samples, pods, CancellationTokenSource.CreateLinkedTokenSource(stop));
-        Puts = new(putsPerSecond, async () => await client.Kv.PutAsync(
-            CreatePut(RandomNumberGenerator.GetInt32(pods)), deadline: DateTime.UtcNow + PutTimeout, cancellationToken: stop));
+        Puts = new(putsPerSecond, () => ReplaceAsync(stop));
     }
 
     public int Pods { get; }
@@ -34,6 +35,9 @@ internal sealed class PodLoad : IAsyncDisposable
     public long LiveBytes => (long)(Pods * _samples.AverageBytes);
 
     public FixedRate Puts { get; }
+
+    /// <summary>The replacements that have failed, with the timestamps of their start.</summary>
+    public ConcurrentQueue<(long SentAt, StatusCode Code)> FailedPuts { get; } = [];
 
     /// <summary>The size of all values that have been sent.</summary>
     public long WrittenBytes => Volatile.Read(ref _writtenBytes);
@@ -66,6 +70,20 @@ internal sealed class PodLoad : IAsyncDisposable
         await _end.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _end.Dispose();
+    }
+
+    private async Task ReplaceAsync(CancellationToken stop)
+    {
+        var (sentAt, put) = (Stopwatch.GetTimestamp(), CreatePut(RandomNumberGenerator.GetInt32(Pods)));
+        try
+        {
+            await _client.Kv.PutAsync(put, deadline: DateTime.UtcNow + PutTimeout, cancellationToken: stop);
+        }
+        catch (RpcException error)
+        {
+            FailedPuts.Enqueue((sentAt, error.StatusCode));
+            throw;
+        }
     }
 
     private PutRequest CreatePut(int number)

@@ -73,11 +73,12 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
     }
 
     /// <summary>Starts all members and waits until each has acknowledged a write.</summary>
+    /// <param name="getOptions">Returns additional flags for a member.</param>
     /// <returns>The time until the first acknowledged write.</returns>
-    public async Task<TimeSpan> StartAsync()
+    public async Task<TimeSpan> StartAsync(Func<LocalMember, string[]>? getOptions = null)
     {
         var started = Stopwatch.GetTimestamp();
-        _cluster.StartAll();
+        _cluster.Members.ForEach(member => _cluster.Start(member, options: getOptions?.Invoke(member) ?? []));
         var times = await Task.WhenAll(Members.Select(async member =>
         {
             await WaitUntilWritableAsync(member);
