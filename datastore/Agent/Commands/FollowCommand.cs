@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.CommandLine;
 using Grpc.Core;
 using Raft.Agent.Following;
 using Raft.AgentApi;

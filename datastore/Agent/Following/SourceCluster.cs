@@ -136,7 +136,7 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
 
         static async Task<bool> EndsInTimeAsync(Task task)
         {
-            await task.WaitAsync(CallTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await task.WaitAsync(CallTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return task.IsCompleted;
         }
     }
