@@ -301,8 +301,7 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
             else if (agentHeard.Elapsed > Patience / 2)
                 throw Failure($"{Describe(status)} Start the agent, and repeat this command.");
 
-            // A stopping etcd causes failures that are no news.
-            if (FindProblem(status) is { } problem && problem != _shownProblem && status.State.Phase != Phase.Drained)
+            if (FindProblem(status) is { } problem && problem != _shownProblem)
                 call.Output.Say($"waiting: {_shownProblem = problem}");
         }
     }

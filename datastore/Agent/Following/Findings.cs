@@ -123,7 +123,11 @@ internal sealed class Findings(ILogger logger)
     {
         lock (_lock)
         {
-            var (change, problem) = (_next.Clone(), _problems.Values.OrderByDescending(static one => one.Severity).FirstOrDefault());
+            // Calls are expected to fail while etcd is being stopped.
+            var least = status.State is { Phase: >= StandbyState.Types.Phase.Drained, Report.IsEtcd: true } ? Severity.Obstacle : default;
+            var problem = (from one in _problems.Values where one.Severity >= least orderby one.Severity descending select one)
+                .FirstOrDefault();
+            var change = _next.Clone();
             (change.Report, change.HasContact, _next.HasContact) = (_report.Clone(), hasContact || _next.HasContact, false);
             (change.Report.Problem, change.Report.IsStalled) = (problem.Text ?? "", problem.Severity == Severity.Stall);
             if (status.ClusterVersion < ClusterVersion.StandbyProgress)

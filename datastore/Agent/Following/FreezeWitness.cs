@@ -67,10 +67,14 @@ internal sealed class FreezeWitness(SourceCluster source) : IDisposable
     }
 
     /// <param name="startedAt">The timestamp from before a check that has found the source frozen and unchanged.</param>
-    public void NoteCheck(long startedAt)
+    /// <param name="member">The member that has answered. It may stop before any probe has reached it.</param>
+    public void NoteCheck(long startedAt, MemberChannel member)
     {
         lock (_lock)
+        {
             (_watchedAt, _presentAt) = (startedAt, Math.Max(_presentAt, startedAt));
+            Add([]).Find(known => known.Member.Url == member.Url)!.IsRunning ??= true;
+        }
     }
 
     /// <summary>Adds the URLs that the members advertise, because the given endpoints may omit members.</summary>

@@ -53,6 +53,8 @@ internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comp
             throw new ObstacleException(StandbyState.Unwatched);
         if (status.State.Phase == Phase.Confirmed && running is not null)
             throw new ObstacleException($"etcd still responds at {running}");
+        if (status.State.Phase == Phase.Confirmed && !link.Revisions.IsIdle)
+            throw new ObstacleException("the last events from etcd have not been applied; if this lasts, start etcd again");
     }
 
     private static async Task<string?> WithinAsync(TimeSpan left, Func<CancellationToken, Task<string?>> runAsync, CancellationToken stop)
@@ -196,7 +198,7 @@ internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comp
             return OldPasswords;
 
         await learned;
-        witness.NoteCheck(startedAt);
+        witness.NoteCheck(startedAt, source.Members.CurrentMember);
         return null;
     }
 }

@@ -56,8 +56,8 @@ public sealed class AccessTests
         Assert.Contains("give the former one with --user", pair.Standby.Agent.Output, StringComparison.Ordinal);
         await pair.Standby.StartAgentAsync(pair.Source.Endpoints, "--source-user=root:new", $"--user={formerUser}:secret");
         var (source, standby) = (pair.Connect(pair.Source, ("root", "new")), pair.Connect(pair.Standby.Cluster, ("root", "new")));
-        await Until.NoProblemAsync("the users are copied", TimeSpan.FromMinutes(1), async _ =>
-            (await new Auth.AuthClient(standby).UserListAsync(new())).Users is ["root"] ? null : "other users");
+        await Until.NoProblemAsync("the users are copied", TimeSpan.FromMinutes(1), async stop =>
+            (await new Auth.AuthClient(standby).UserListAsync(new(), cancellationToken: stop)).Users is ["root"] ? null : "other users");
 
         foreach (var key in (string[])["before a restart", "after it"])
         {

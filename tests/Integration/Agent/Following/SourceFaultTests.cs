@@ -119,8 +119,11 @@ public sealed class SourceFaultTests(ITestOutputHelper output)
             await write.WaitAsync(WriteTimeout, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        static async Task PutExpiringAsync(CallInvoker member, string key) =>
-            await PutAsync(member, key, lease: (await new Lease.LeaseClient(member).LeaseGrantAsync(new() { TTL = 2 })).ID);
+        static async Task PutExpiringAsync(CallInvoker member, string key)
+        {
+            var lease = await new Lease.LeaseClient(member).LeaseGrantAsync(new() { TTL = 2 }, cancellationToken: CancellationToken.None);
+            await PutAsync(member, key, lease: lease.ID);
+        }
     }
 
     /// <summary>Once there is a standby, compacts the source up to its revision.</summary>

@@ -149,8 +149,11 @@ internal sealed class StandbyPair(bool isEtcd, int standbySize = 1, int sourceSi
     public Task RestartFrozenEtcdAsync()
     {
         Source.Restart(Source.Members[0]);
-        return Until.NoProblemAsync("etcd serves reads", TimeSpan.FromMinutes(1), async _ =>
-            (await new KV.KVClient(SourceCalls).RangeAsync(new() { Key = Bytes("probe") })).Header is null ? "no header" : null);
+        return Until.NoProblemAsync("etcd serves reads", TimeSpan.FromMinutes(1), async stop =>
+        {
+            await new KV.KVClient(SourceCalls).RangeAsync(new() { Key = Bytes("probe") }, cancellationToken: stop);
+            return null;
+        });
     }
 
     public Task<CommandRun> PromoteAsync(params string[] flags) => PromoteAsync(expected: 0, flags);
