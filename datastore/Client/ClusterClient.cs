@@ -18,8 +18,9 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
     /// <summary>How long a race waits for the current member before it asks the others.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
 
-    private readonly GrpcChannel[] _channels = [.. members.Select(static member => member.Open())];
-    private int _current;
+    private readonly Connection[] _given = [.. members.Select(static member => new Connection(member))];
+    private volatile Connection[] _substitutes = [];
+    private Connection? _chosen;
 
     /// <summary>The options for a call that has no reason for another deadline.</summary>
     public static CallOptions Options => new(deadline: DateTime.UtcNow + Timeout);
@@ -27,10 +28,19 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
     public IReadOnlyList<MemberChannel> Members => members;
 
     /// <summary>The member that gets the next call.</summary>
-    public MemberChannel CurrentMember => members[Volatile.Read(ref _current)];
+    public MemberChannel CurrentMember => Chosen.Member;
 
     /// <summary>Calls that member. Their failures have no effect on later calls.</summary>
-    public CallInvoker Current => _channels[Volatile.Read(ref _current)].CreateCallInvoker();
+    public CallInvoker Current => Chosen.Channel.CreateCallInvoker();
+
+    private Connection Chosen => Volatile.Read(ref _chosen) ?? _given[0];
+
+    /// <summary>Further members. They get calls only after they have won a race.</summary>
+    public IReadOnlyList<MemberChannel> Substitutes
+    {
+        get => [.. _substitutes.Select(static known => known.Member)];
+        set => _substitutes = [.. value.Select(member => Array.Find(_substitutes, known => known.Member == member) ?? new(member))];
+    }
 
     /// <summary>Sends a request that is safe to repeat to one member after the other, until one of them answers.</summary>
     public async Task<T> CallAsync<T>(Func<CallInvoker, AsyncUnaryCall<T>> call)
@@ -55,18 +65,19 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
     /// <param name="readAsync">Its calls need a deadline, because the slower ones are left running.</param>
     public async Task<T> RaceAsync<T>(Func<CallInvoker, Task<T>> readAsync)
     {
-        var first = Volatile.Read(ref _current);
+        var first = Chosen;
         List<Task<T>> reads = [ReadAsync(first, readAsync)];
         await ((Task)reads[0]).WaitAsync(HeadStart).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (HasAnswer(reads[0]))
             return await reads[0];
 
-        reads.AddRange(Enumerable.Range(1, members.Count - 1).Select(step => ReadAsync((first + step) % members.Count, readAsync)));
+        Connection[] asked = [first, .. _given.Concat(_substitutes).Where(other => other != first)];
+        reads.AddRange(asked[1..].Select(other => ReadAsync(other, readAsync)));
         await foreach (var read in Task.WhenEach(reads))
         {
             if (!HasAnswer(read))
                 continue;
-            Volatile.Write(ref _current, (first + reads.IndexOf(read)) % members.Count);
+            Volatile.Write(ref _chosen, asked[reads.IndexOf(read)]);
             return await read;
         }
 
@@ -79,11 +90,12 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
     /// <summary>Prepares the later calls after a failure: they go to the next member, or log in again.</summary>
     public void NoteFailure(MemberChannel member, RpcException error)
     {
-        var index = Volatile.Read(ref _current);
+        var chosen = Volatile.Read(ref _chosen);
+        var current = chosen ?? _given[0];
         if (error.IsLoggedOut())
             member.Login?.Forget();
-        else if (error.IsMemberDown() && ReferenceEquals(member, members[index]))
-            Interlocked.CompareExchange(ref _current, (index + 1) % members.Count, index);
+        else if (error.IsMemberDown() && ReferenceEquals(member, current.Member))
+            Interlocked.CompareExchange(ref _chosen, _given[(Array.IndexOf(_given, current) + 1) % _given.Length], chosen);
     }
 
     /// <summary>Sends a request that is not safe to repeat. A read finds an available member first.</summary>
@@ -96,9 +108,9 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request)
     {
-        var index = Volatile.Read(ref _current);
-        var call = _channels[index].CreateCallInvoker().AsyncUnaryCall(method, host, options, request);
-        return new(ObserveAsync(call.ResponseAsync, index), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+        var chosen = Chosen;
+        var call = chosen.Channel.CreateCallInvoker().AsyncUnaryCall(method, host, options, request);
+        return new(ObserveAsync(call.ResponseAsync, chosen), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
     }
 
     public override TResponse BlockingUnaryCall<TRequest, TResponse>(
@@ -115,9 +127,9 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
     public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
         Method<TRequest, TResponse> method, string? host, CallOptions options) => Current.AsyncDuplexStreamingCall(method, host, options);
 
-    public void Dispose() => Array.ForEach(_channels, static channel => channel.Dispose());
+    public void Dispose() => Array.ForEach([.. _given, .. _substitutes], static connection => connection.Channel.Dispose());
 
-    private async Task<T> ObserveAsync<T>(Task<T> response, int index)
+    private async Task<T> ObserveAsync<T>(Task<T> response, Connection connection)
     {
         try
         {
@@ -125,19 +137,19 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
         }
         catch (RpcException error)
         {
-            NoteFailure(members[index], error);
+            NoteFailure(connection.Member, error);
             throw;
         }
     }
 
-    private async Task<T> ReadAsync<T>(int index, Func<CallInvoker, Task<T>> readAsync)
+    private static async Task<T> ReadAsync<T>(Connection connection, Func<CallInvoker, Task<T>> readAsync)
     {
-        var channel = _channels[index];
+        var channel = connection.Channel;
         try
         {
             return await readAsync(channel.CreateCallInvoker());
         }
-        catch (RpcException error) when (error.IsLoggedOut() && members[index].Login is { } login)
+        catch (RpcException error) when (error.IsLoggedOut() && connection.Member.Login is { } login)
         {
             login.Forget();
             return await readAsync(channel.CreateCallInvoker());
@@ -145,8 +157,19 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
         catch (RpcException error) when (error.StatusCode == StatusCode.DeadlineExceeded)
         {
             // A firewall may have dropped the connection. Its other calls can still complete, and it closes once it is idle.
-            Interlocked.CompareExchange(ref _channels[index], members[index].Open(), channel);
+            connection.Replace(channel);
             throw;
         }
+    }
+
+    private sealed class Connection(MemberChannel member)
+    {
+        private GrpcChannel _channel = member.Open();
+
+        public MemberChannel Member => member;
+
+        public GrpcChannel Channel => Volatile.Read(ref _channel);
+
+        public void Replace(GrpcChannel failed) => Interlocked.CompareExchange(ref _channel, member.Open(), failed);
     }
 }

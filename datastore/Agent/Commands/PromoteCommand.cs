@@ -106,7 +106,10 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
             return AgentCommand.Declined;
         }
 
-        call.Print(ToJson(result), status.State.IsFrozen && !result.State.IsFrozen ? "The source has been released." : Describe(result));
+        var text = status.State.IsFrozen && !result.State.IsFrozen ? "The source has been released."
+            : call.Get(Cancel) && !call.Get(DryRun) ? $"{DescribeSource(result)} {Describe(result)}"
+            : Describe(result);
+        call.Print(ToJson(result), text);
         return 0;
     }
 

@@ -46,13 +46,15 @@ internal static class StandbyText
 
     /// <summary>For a standby that is not being promoted.</summary>
     public static string DescribeSource(StandbyStatus status) => status.State.MaySourceBeFrozen
-        ? "The release of the source is pending. The agent repeats it until it succeeds, which needs a majority of the source's members: "
-            + "start those that you have stopped."
-        : "The source is not frozen.";
+        ? "The source may still be frozen: its release is pending. The agent repeats it until it succeeds, which needs a majority of the "
+            + "source's members. Start any that you have stopped."
+        : "The source is not frozen by this standby.";
 
     public static string DescribeRefusedForce(StandbyStatus status) =>
         "The source has responded within the last 10 s, so both clusters could accept writes. Nothing was changed. "
-        + (status.State.Stall is { } stall ? $"The standby is stalled: {stall}. " : "Promote without --force. ")
+        + (status.State.Stall is { } stall ? $"The standby is stalled: {stall}. "
+            : status.State.IsPromoting ? $"{Describe(status)} "
+            : "Promote without --force. ")
         + "To force it all the same, stop the source, and wait 10 s. If the cluster that responds is the wrong one, stop 'raft-agent "
         + "follow' instead. If another standby has frozen the source, and is lost for good, release the source, and promote without "
         + $"--force. {ReleaseByHand}";
@@ -62,7 +64,9 @@ internal static class StandbyText
         : $"The standby has revision {status.Header.Revision}; the source was last seen at {status.State.Report.SourceRevision}. "
             + $"Its writes since {TimeArguments.Format(status.State.CurrentUnixMs)} may be lost. The source must stay off for good."
             + (status.State.Stall is { } stall ? $" The standby is stalled: {stall}." : "")
-            + (status.HasAgent ? "" : " 'raft-agent follow' is not running, so nothing has checked that it is off."))
+            + (status.HasAgent
+                ? " The agent has checked only the members that it knows and can reach."
+                : " 'raft-agent follow' is not running, so nothing has checked that it is off."))
         + " The revision is raised, so that clients reload. Restart those that hold locks.";
 
     private static ComparisonProgress? FindComparison(StandbyStatus status) =>
@@ -81,8 +85,8 @@ internal static class StandbyText
             + "completes once the agent has checked the source. If that is lost, use --force. To give up, use --cancel.",
         { IsUnwatched: true } =>
             $"etcd has been frozen, and the standby does not serve: {StandbyState.Unwatched}. Start etcd again, which stays frozen, and "
-            + "wait until 'raft-agent promote --dry-run' no longer shows this. Then stop etcd, and run 'raft-agent promote "
-            + "--source-stopped'. To accept the risk instead, use --force.",
+            + "wait until 'raft-agent promote --dry-run' no longer shows this. Then stop all members at once, and run "
+            + "'raft-agent promote --source-stopped'. To accept the risk instead, use --force.",
         { Phase: Phase.Confirmed } =>
             $"etcd is frozen, and the standby has all its writes, but does not serve yet.{DescribeAgent(status)} The promotion completes "
             + $"once all members of etcd have stopped; 'raft-agent promote --source-stopped' waits for that. {GiveUp}",

@@ -53,19 +53,6 @@ internal sealed class FreezeWitness(SourceCluster source) : IDisposable
         }
     }
 
-    /// <summary>The members through which etcd can be checked if all given endpoints have stopped. Otherwise none.</summary>
-    public IReadOnlyList<MemberChannel> Substitutes
-    {
-        get
-        {
-            lock (_lock)
-            {
-                List<MemberChannel> running = [.. from one in _members.Values where one.IsRunning == true select one.Member];
-                return running.Intersect(source.Members.Members).Any() ? [] : running;
-            }
-        }
-    }
-
     /// <param name="startedAt">The timestamp from before a check that has found the source frozen and unchanged.</param>
     /// <param name="member">The member that has answered. It may stop before any probe has reached it.</param>
     public void NoteCheck(long startedAt, MemberChannel member)
@@ -73,19 +60,12 @@ internal sealed class FreezeWitness(SourceCluster source) : IDisposable
         lock (_lock)
         {
             (_watchedAt, _presentAt) = (startedAt, Math.Max(_presentAt, startedAt));
-            Add([]).Find(known => known.Member.Url == member.Url)!.IsRunning ??= true;
+            Add([member]).Find(known => known.Member.Url == member.Url)!.IsRunning ??= true;
         }
     }
 
-    /// <summary>Adds the URLs that the members advertise, because the given endpoints may omit members.</summary>
-    public async Task LearnMembersAsync(CancellationToken stop)
-    {
-        var listed = await source.CallAsync((member, options) => new Cluster.ClusterClient(member).MemberListAsync(new(), options), stop);
-        var given = source.Members.CurrentMember;
-        Add(from url in listed.Members.SelectMany(static member => member.ClientURLs).Select(MemberChannel.ParseUrl)
-            where url is not null && (given.Url.IsLoopback || !(url.IsLoopback || url.Host is "0.0.0.0" or "[::]"))
-            select given with { Url = url, Address = null });
-    }
+    /// <summary>Also probes these members, because the given endpoints may omit some.</summary>
+    public void Include(IEnumerable<MemberChannel> others) => Add(others);
 
     /// <summary>Asks all members. Returns the URL of one that responds, or null. Call it several times per second.</summary>
     public async Task<Uri?> ProbeAsync(ulong clusterId, CancellationToken stop)

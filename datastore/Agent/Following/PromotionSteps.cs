@@ -57,6 +57,16 @@ internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comp
             throw new ObstacleException("the last events from etcd have not been applied; if this lasts, start etcd again");
     }
 
+    /// <summary>One stopped endpoint must neither look like a stopped source, nor prevent its release.</summary>
+    public async Task LearnMembersAsync(StandbyStatus status, CancellationToken stop)
+    {
+        await _source.ReadAsync(status.State.SourceClusterId, stop);
+        var others = await _source.ListOtherMembersAsync(stop);
+        if (status.State.IsPromoting)
+            witness.Include(others);
+        await _source.AdoptAsync(others, status.State.SourceClusterId, stop);
+    }
+
     private static async Task<string?> WithinAsync(TimeSpan left, Func<CancellationToken, Task<string?>> runAsync, CancellationToken stop)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -116,7 +126,7 @@ internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comp
         if (_findings.Report.HasOldPasswords && !status.State.AcceptsOldPasswords)
             return OldPasswords;
 
-        await witness.LearnMembersAsync(stop);
+        await LearnMembersAsync(status, stop);
         await comparison.CompareCountsAsync(status, stop);
         await link.Leases.RunAsync(status, LeaseScope.All, stop);
         await link.Leases.RunAsync(status, LeaseScope.New, stop);
@@ -178,16 +188,10 @@ internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comp
     /// <summary>Returns what has changed in the source since it was frozen at a revision, or null.</summary>
     private async Task<string?> CheckFreezeAsync(StandbyStatus status, AgentReport report, long revision, CancellationToken stop)
     {
-        using var substitute = witness.Substitutes is [_, ..] others ? new SourceCluster(new(others)) : null;
-        var source = substitute ?? _source;
-        var freeze = new SourceFreeze(source, _standby, _findings, logger);
-        using var users = new SourceUsers(source);
-
         var (startedAt, copied) = (TimeProvider.System.GetTimestamp(), UsersVersion.Decode(report.UsersVersion));
-        var state = await source.ReadAsync(status, stop);
-        var (alarms, version) = (freeze.ListAlarmsAsync(status, state, stop), users.ReadVersionAsync(copied, stop));
-        var isRejecting = report.IsEtcd ? freeze.IsEtcdRejectingWritesAsync(stop) : Task.FromResult(true);
-        var learned = report.IsEtcd && substitute is null ? witness.LearnMembersAsync(stop) : Task.CompletedTask;
+        var state = await _source.ReadAsync(status, stop);
+        var (alarms, version) = (_freeze.ListAlarmsAsync(status, state, stop), link.SourceUsers.ReadVersionAsync(copied, stop));
+        var isRejecting = report.IsEtcd ? _freeze.IsEtcdRejectingWritesAsync(stop) : Task.FromResult(true);
         if (state.Revision != revision)
             return "the source has accepted a write while it was frozen";
         if (await alarms is not [var only] || only.MemberID != SourceFreeze.IdOf(status) || !await isRejecting)
@@ -197,8 +201,7 @@ internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comp
         if (report.HasOldPasswords && !status.State.AcceptsOldPasswords)
             return OldPasswords;
 
-        await learned;
-        witness.NoteCheck(startedAt, source.Members.CurrentMember);
+        witness.NoteCheck(startedAt, _source.Members.CurrentMember);
         return null;
     }
 }

@@ -43,6 +43,9 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
 
     public ClusterClient Members => members;
 
+    /// <summary>The same members, without a login.</summary>
+    public ClusterClient Anonymous { get; } = new(WithoutLogin(members.Members));
+
     /// <summary>Whether the latest read has found etcd.</summary>
     public bool IsEtcd => _etcdId != 0;
 
@@ -161,7 +164,52 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
         }
     }
 
-    public void Dispose() => members.Dispose();
+    /// <summary>Returns the URLs that the members advertise beyond the given endpoints. They may be unreachable from here.</summary>
+    public async Task<List<MemberChannel>> ListOtherMembersAsync(CancellationToken stop)
+    {
+        var listed = await CallAsync(static (member, options) => new Cluster.ClusterClient(member).MemberListAsync(new(), options), stop);
+        var given = members.Members[0];
+        return
+        [
+            .. from url in listed.Members.SelectMany(static member => member.ClientURLs).Select(MemberChannel.ParseUrl).Distinct()
+               where url is not null && (given.Url.IsLoopback || !(url.IsLoopback || url.Host is "0.0.0.0" or "[::]"))
+               where members.Members.All(known => known.Url != url)
+               select given with { Url = url, Address = null },
+        ];
+    }
+
+    /// <summary>Lets those of the members stand in for the given endpoints that have once answered for the source.</summary>
+    public async Task AdoptAsync(IEnumerable<MemberChannel> others, ulong clusterId, CancellationToken stop)
+    {
+        // A password that the user protects with TLS must not travel without it.
+        List<MemberChannel> candidates = [.. others.Where(other => other.Url.Scheme == members.Members[0].Url.Scheme)];
+        var areUsable = await Task.WhenAll(candidates.Select(IsUsableAsync));
+        members.Substitutes = [.. candidates.Where((_, index) => areUsable[index])];
+        Anonymous.Substitutes = WithoutLogin(members.Substitutes);
+
+        async Task<bool> IsUsableAsync(MemberChannel other)
+        {
+            using var channel = other.Open();
+            try
+            {
+                return members.Substitutes.Contains(other) || (await new Maintenance.MaintenanceClient(channel)
+                    .StatusAsync(new(), Options(stop))).Header.ClusterId == clusterId;
+            }
+            catch (RpcException)
+            {
+                return false;
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        members.Dispose();
+        Anonymous.Dispose();
+    }
+
+    private static List<MemberChannel> WithoutLogin(IEnumerable<MemberChannel> members) =>
+        [.. members.Select(static member => member with { Login = null })];
 
     private static async Task<bool> IsEtcdAsync(CallInvoker member, CancellationToken stop)
     {

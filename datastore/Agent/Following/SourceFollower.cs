@@ -19,6 +19,7 @@ internal sealed class SourceFollower(StandbyLink link, StandbyStatus first, ILog
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HalfMinute = TimeSpan.FromSeconds(30);
 
     private readonly Findings _findings = link.Findings;
 
@@ -76,6 +77,7 @@ internal sealed class SourceFollower(StandbyLink link, StandbyStatus first, ILog
                 Repeat(RevisionCopy.Activity, SampleInterval, (_, ended) => link.Revisions.RunAsync(ended)),
                 Repeat("read the source", SampleInterval, SampleAsync),
                 Repeat(ObserveActivity, SampleInterval, steps.ObserveEtcdAsync),
+                Repeat("list the source's members", HalfMinute, steps.LearnMembersAsync),
                 Repeat("compare the keys", Second, WhileWatching(comparison.RunAsync)),
                 Repeat("copy the users", Long, WhileWatching((status, ended) => link.Users.RunAsync(status, isFinal: false, ended))),
                 Repeat("copy the leases", Long, WhileWatching((status, ended) => link.Leases.RunAsync(status, LeaseScope.New, ended))),

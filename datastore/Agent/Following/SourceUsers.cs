@@ -19,11 +19,9 @@ internal readonly record struct UsersVersion(ulong? Revision, bool IsEnabled)
 }
 
 /// <summary>Finds out whether the source's users have changed, and whether it protects its keys. Thread-safe.</summary>
-internal sealed class SourceUsers(SourceCluster source) : IDisposable
+internal sealed class SourceUsers(SourceCluster source)
 {
     private const string RevisionMetric = "etcd_debugging_auth_revision ";
-
-    private readonly ClusterClient _anonymous = new([.. source.Members.Members.Select(static member => member with { Login = null })]);
 
     /// <summary>Call this after a linearizable read, which selects a current member.</summary>
     /// <param name="known">An earlier result.</param>
@@ -48,10 +46,8 @@ internal sealed class SourceUsers(SourceCluster source) : IDisposable
     public async Task<bool> IsEnabledAsync(CancellationToken stop) =>
         source.IsEtcd ? await ProbeAsync(stop) : (await ReadVersionAsync(known: default, stop)).IsEnabled;
 
-    public void Dispose() => _anonymous.Dispose();
-
     /// <summary>etcd ignores tokens while authentication is off. A failed login would trigger its alerts on failed calls.</summary>
-    private Task<bool> ProbeAsync(CancellationToken stop) => _anonymous.RaceAsync(async member =>
+    private Task<bool> ProbeAsync(CancellationToken stop) => source.Anonymous.RaceAsync(async member =>
     {
         try
         {

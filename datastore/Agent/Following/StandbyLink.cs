@@ -45,7 +45,6 @@ internal sealed class StandbyLink : IAsyncDisposable
     {
         await Revisions.DisposeAsync();
         Users.Dispose();
-        SourceUsers.Dispose();
         Source.Dispose();
         Standby.Dispose();
     }

@@ -27,7 +27,7 @@ public sealed class FreezeTests
             await etcd.Process!.KillAsync();
             await pair.ChangePhaseAsync(Phase.Following);
             Assert.True((bool)(await pair.PromoteAsync("--dry-run", "-o=json")).Json["releasePending"]!);
-            Assert.Matches("release of the source is pending", (await pair.PromoteAsync(expected: 75, "--source-stopped")).Error);
+            Assert.Matches("its release is pending", (await pair.PromoteAsync(expected: 75, "--source-stopped")).Error);
         }
 
         await AbandonWhileStoppedAsync();
@@ -48,11 +48,28 @@ public sealed class FreezeTests
     }
 
     [Fact]
+    public async Task The_other_members_stand_in_for_the_only_endpoint()
+    {
+        await using var pair = new StandbyPair(isEtcd: true, sourceSize: 3);
+        await pair.StartSourceAsync();
+        var given = pair.Source.Members[0];
+        await pair.FollowAsync(given.ClientUrl);
+
+        await pair.PromoteAsync(expected: 75, "--stop-command", $"kill -KILL {given.Process!.Id}; exit 123");
+        Assert.Matches("is not frozen", (await pair.PromoteAsync("--cancel")).Output);
+
+        await AwaitWriteAsync(pair.SourceCalls);
+        await pair.AssertCaughtUpAsync();
+        Assert.Matches("has responded", (await pair.PromoteAsync(expected: 75, "--force")).Error);
+    }
+
+    [Fact]
     public async Task A_silent_network_does_not_count_as_the_stop_of_etcd()
     {
         await using var pair = new StandbyPair(isEtcd: true);
-        await pair.StartSourceAsync();
         await using var relay = new TcpRelay(pair.Source.Members[0].ClientPort);
+        pair.Source.Start(pair.Source.Members[0], options: $"--advertise-client-urls={relay.Url}");
+        await Task.WhenAll(pair.Source.WaitUntilReadyAsync(), pair.Standby.StartMembersAsync());
         await pair.FollowAsync(relay.Url);
         await pair.PromoteAsync();
 
