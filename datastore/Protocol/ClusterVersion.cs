@@ -47,6 +47,9 @@ public static class ClusterVersion
     /// <summary>The first version in which a standby records the progress of its comparison, and of the stop of its source.</summary>
     public const uint StandbyProgress = 9;
 
+    /// <summary>The first version in which the segments of the log are not named like the logs that administrators delete.</summary>
+    public const uint SegmentNames = 9;
+
     /// <summary>The highest version that this software supports.</summary>
     public const uint Latest = 9;
 

@@ -35,9 +35,7 @@ internal sealed class DamageResponse(
         }
 
         stop(new DataDirectoryException(
-            DataDirectoryProblem.Corrupt,
-            "The store is damaged, and the other members have a quorum without this one. Check the disk, remove the member from the "
-            + $"cluster, and add it again with an empty data directory. {cause}"));
+            DataDirectoryProblem.Corrupt, $"The store is damaged, and the other members have a quorum without this one: {cause}."));
     }
 
     /// <summary>Whether another member leads, and a quorum of other voters is intact and can serve a linearizable read.</summary>

@@ -144,6 +144,11 @@ internal sealed class RunningMember : IAsyncDisposable
                     store.StartCompressing();
                 }
 
+                if (version >= Protocol.ClusterVersion.SegmentNames)
+                {
+                    log.UseCurrentNames();
+                }
+
                 loggers.CreateLogger<RunningMember>().ClusterVersionApplied(directory.ClusterVersion, Protocol.ClusterVersion.Latest);
             },
         };
@@ -167,7 +172,13 @@ internal sealed class RunningMember : IAsyncDisposable
             throw;
         }
 
-        inbox.Hash = member.Hashing.HandleAsync;
+        // A damaged peer asks for a linearizable hash before it leaves. The same accident may just have hit this member.
+        var files = new LostFileCheck(new(directory, log, store), store);
+        inbox.Hash = async (request, stop) =>
+        {
+            await (request.Linearizable ? files.RunAsync(stop) : Task.CompletedTask);
+            return await member.Hashing.HandleAsync(request, stop);
+        };
         inbox.Attach(node);
         endpoint.Serve(peers, inbox, transport);
         if (node.Status.Consensus.Configuration.Voters.SetEquals([new MemberId(identity.MemberId)]))
@@ -179,6 +190,7 @@ internal sealed class RunningMember : IAsyncDisposable
         loop.Start(node);
         member.StartBackgroundTasks(options, directory, time);
         var damage = new DamageResponse(node, store.Damage, transport, failed, time, member._logger);
+        member._tasks.StartPeriodic("Checking the files", files.RunAsync, LostFileCheck.Interval);
         member._tasks.Start("Responding to damage", damage.RunAsync);
         return member;
     }

@@ -103,13 +103,18 @@ public sealed class InMemoryDisk : IDisk
 
     /// <summary>Simulates a power failure and returns a new disk with the data that survived.</summary>
     /// <param name="random">Returns a random number from 0 (inclusive) to its argument (exclusive).</param>
-    public InMemoryDisk Crash(Func<int, int> random)
+    /// <param name="renamesAtomically">Whether a renamed file has exactly one of its names afterwards, as with a journal.</param>
+    public InMemoryDisk Crash(Func<int, int> random, bool renamesAtomically = false)
     {
         var disk = new InMemoryDisk { CapacityBytes = CapacityBytes };
+        var isMoved = _durableNames.Values.Intersect(_names.Values).Where(_ => renamesAtomically)
+            .ToDictionary(static content => content, _ => random(2) == 0);
         foreach (var name in _durableNames.Keys.Union(_names.Keys).Order(StringComparer.Ordinal))
         {
             var (durable, current) = (_durableNames.GetValueOrDefault(name), _names.GetValueOrDefault(name));
-            if ((ReferenceEquals(durable, current) || random(2) == 0 ? current : durable) is { } content)
+            var isCurrent = ReferenceEquals(durable, current)
+                || ((durable ?? current) is { } file && isMoved.TryGetValue(file, out var moved) ? moved : random(2) == 0);
+            if ((isCurrent ? current : durable) is { } content)
                 disk._names[name] = new Content(content.AfterCrash(random)) { LastSyncedOffset = content.LastSyncedOffset };
         }
 

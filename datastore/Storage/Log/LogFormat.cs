@@ -21,7 +21,14 @@ internal static class LogFormat
     public const int EntryHeaderBytes = 1 + 8 + 8 + 1 + 4;
     public const int EntryIdBytes = 1 + 8 + 8;
 
+    /// <summary>The suffix before cluster version 9. Jobs that clean up logs delete such files.</summary>
     public const string SegmentSuffix = ".log";
+
+    /// <summary>The suffix from cluster version 9 on. The last of these files always has zeros after its frames.</summary>
+    public const string CurrentSuffix = ".wal";
+
+    /// <summary>An empty file names the last segment. Without this mark, a log that has lost that segment would look whole.</summary>
+    public const string MarkPrefix = "last-";
 
     /// <summary>Temporary name of the next segment while it is being zero-filled in the background.</summary>
     public const string PreparedName = "prepared" + AtomicFile.TemporarySuffix;
@@ -29,16 +36,23 @@ internal static class LogFormat
     /// <summary>Temporary name of a segment that is created on demand. The file is renamed once its header is durable.</summary>
     public const string UnpreparedName = "next" + AtomicFile.TemporarySuffix;
 
-    public static string SegmentName(ulong number) => $"{number:x16}{SegmentSuffix}";
+    public static string SegmentName(ulong number, string suffix = SegmentSuffix) => $"{number:x16}{suffix}";
 
     /// <summary>Parses the segment number from a file name. Returns null if the file is not a segment.</summary>
     public static ulong? SegmentNumber(string name) =>
-        name.Length == 16 + SegmentSuffix.Length
-        && name.EndsWith(SegmentSuffix, StringComparison.Ordinal)
+        name.Length > 16 && name[16..] is SegmentSuffix or CurrentSuffix
         && ulong.TryParse(name.AsSpan(0, 16), System.Globalization.NumberStyles.AllowHexSpecifier, null, out var number)
-        && name == SegmentName(number)
+        && name == SegmentName(number, name[16..])
             ? number
             : null;
+
+    public static string MarkName(ulong number) => $"{MarkPrefix}{number:x16}";
+
+    /// <summary>Returns the segment that a mark names, or null for other files.</summary>
+    public static ulong? MarkedNumber(string name) =>
+        name.StartsWith(MarkPrefix, StringComparison.Ordinal) ? ParseNumber(name[MarkPrefix.Length..]) : null;
+
+    public static bool HasFormerName(string segment) => segment.EndsWith(SegmentSuffix, StringComparison.Ordinal);
 
     /// <summary>The name describes the segment, so that a start need not read it. Releases before 0.4.0 ignore such files.</summary>
     public static string SpareName(LogIndex first, LogIndex last, long unixMs) => $"{first.Value:x16}-{last.Value:x16}-{unixMs:x16}.spare";

@@ -13,25 +13,29 @@ internal static class LogRecovery
 {
     public static (LogEnd End, RecoveredLog Recovered) Run(IDisk disk, LogOptions options, LogIdentity identity)
     {
-        var numbers = FindSegments(disk);
+        var names = FindSegments(disk);
         var replay = new LogReplay();
         var segments = new List<LogSegment>();
         FrameChain? chain = null;
         var (position, salt, hasTornFrame) = (0, 0u, false);
         byte[] buffer = [];
-        foreach (var number in numbers)
+        foreach (var name in names)
         {
-            var name = LogFormat.SegmentName(number);
-            var segment = new LogSegment(number);
+            var segment = new LogSegment(LogFormat.SegmentNumber(name)!.Value) { Name = name };
             segments.Add(segment);
             var content = ReadFile(disk, name, ref buffer);
-            var reader = new SegmentReader(disk.Describe(name), content, isLast: number == numbers[^1]);
+            var reader = new SegmentReader(disk.Describe(name), content, isLast: name == names[^1]);
             ReadSegment(ref reader, ref chain, replay, segments, identity);
+            if (name == names[^1] && !LogFormat.HasFormerName(name) && reader.LacksZeroTail)
+            {
+                throw reader.Corrupt("the file has been truncated, which a crash cannot cause.");
+            }
+
             (position, salt, hasTornFrame) = (reader.Position, reader.Salt, reader.HasTornFrame);
-            segment.Bytes = position;
+            (segment.Bytes, segment.FileBytes) = (position, content.Length);
         }
 
-        var lastName = LogFormat.SegmentName(numbers[^1]);
+        var lastName = names[^1];
         RecoveredLog recovered;
         try
         {
@@ -39,7 +43,7 @@ internal static class LogRecovery
         }
         catch (InvalidDataException error)
         {
-            throw new CorruptLogException(disk.Describe(LogFormat.SegmentName(numbers[0])), 0, error.Message);
+            throw new CorruptLogException(disk.Describe(names[0]), 0, error.Message);
         }
 
         var file = disk.Open(lastName);
@@ -48,6 +52,7 @@ internal static class LogRecovery
             ClearFrom(file, position, options.SegmentBytes);
         }
 
+        segments[^1].FileBytes = file.LengthBytes;
         DeleteUnusedFiles(disk);
         return (
             new(segments, new(file, lastName), position, salt, chain!.Value, new(replay.HardState, replay.Base, replay.Last)),
@@ -104,24 +109,33 @@ internal static class LogRecovery
         }
     }
 
-    private static List<ulong> FindSegments(IDisk disk)
+    /// <summary>Returns the names, oldest first. A crash during the change of the suffix leaves both kinds.</summary>
+    private static List<string> FindSegments(IDisk disk)
     {
-        var numbers = disk.List().Select(LogFormat.SegmentNumber).OfType<ulong>().Order().ToList();
-        if (numbers.Count == 0)
+        var names = disk.List().Where(static name => LogFormat.SegmentNumber(name) is not null).Order(StringComparer.Ordinal).ToList();
+        if (names.Count == 0)
         {
             throw new CorruptLogException(disk.Describe(""), 0, "the log has no segments.");
         }
 
-        for (var i = 1; i < numbers.Count; i++)
+        var last = LogFormat.SegmentNumber(names[0])!.Value;
+        foreach (var (previous, name) in names.Zip(names.Skip(1)))
         {
-            if (numbers[i] != numbers[i - 1] + 1)
+            if (LogFormat.SegmentNumber(name) == last)
             {
-                throw new CorruptLogException(
-                    disk.Describe(LogFormat.SegmentName(numbers[i - 1] + 1)), 0, "the segment is missing.");
+                throw new CorruptLogException(disk.Describe(name), 0, $"'{previous}' is the same segment, so two copies have been mixed.");
+            }
+
+            if (LogFormat.SegmentNumber(name) != ++last)
+            {
+                throw Missing(last, previous);
             }
         }
 
-        return numbers;
+        return disk.List().Max(LogFormat.MarkedNumber) > last ? throw Missing(last + 1, names[^1]) : names;
+
+        CorruptLogException Missing(ulong number, string previous) =>
+            new(disk.Describe(LogFormat.SegmentName(number, Path.GetExtension(previous))), 0, "the segment is missing.");
     }
 
     private static ReadOnlySpan<byte> ReadFile(IDisk disk, string name, ref byte[] buffer)
@@ -141,11 +155,13 @@ internal static class LogRecovery
         return buffer.AsSpan(0, file.Read(0, buffer.AsSpan(0, (int)length)));
     }
 
-    /// <summary>Zeroes a segment from the given position onwards.</summary>
+    /// <summary>Zeroes a segment from the given position onwards. A crash in between must not make it look truncated.</summary>
     private static void ClearFrom(IDiskFile file, long position, long segmentBytes)
     {
-        file.SetLength(position);
-        file.SetLength(Math.Max(position, segmentBytes));
+        file.Write(position, new byte[LogFormat.FrameHeaderBytes]);
+        file.Sync();
+        file.SetLength(position + LogFormat.FrameHeaderBytes);
+        file.SetLength(Math.Max(position + LogFormat.FrameHeaderBytes, segmentBytes));
         file.Sync();
     }
 

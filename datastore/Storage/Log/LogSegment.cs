@@ -23,6 +23,9 @@ internal sealed class LogSegment(ulong number)
     /// <summary>The number of bytes at the start of the file that contain the entries. Later ones may be changing.</summary>
     public long Bytes { get; set; }
 
+    /// <summary>The length that the file has at least, including the zeros after its frames.</summary>
+    public long FileBytes { get; set; }
+
     /// <summary>Whether the segment has frames after its header.</summary>
     public bool HasFrames { get; set; }
 

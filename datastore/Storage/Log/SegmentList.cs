@@ -31,6 +31,9 @@ internal sealed class SegmentList(List<LogSegment> live, LogIndex oldest)
     /// <inheritdoc cref="ISpareLog.Segments"/>
     public IReadOnlyList<SpareSegment> Spare => Locked(() => _spare);
 
+    /// <summary>The segments that a start reads, oldest first.</summary>
+    public LogSegment[] Live => Locked(live.ToArray);
+
     public void Add(LogSegment segment)
     {
         lock (_gate)

@@ -34,6 +34,11 @@ internal ref struct SegmentReader(string file, ReadOnlySpan<byte> content, bool 
     /// <summary>Whether the valid frames are followed by a torn frame, which must be removed.</summary>
     public bool HasTornFrame { get; private set; }
 
+    /// <summary>After the last read: whether the file ends within a frame, or directly after one.</summary>
+    public readonly bool LacksZeroTail => _content[Position..] is var rest && (rest.Length < LogFormat.FrameHeaderBytes
+        ? rest.IsEmpty || rest.ContainsAnyExcept((byte)0)
+        : HasValidHeader(rest) && LogFormat.FrameBytes(FrameHeader.Read(rest).BodyBytes) >= rest.Length);
+
     /// <summary>Reads the next frame. Returns false at the end of the valid frames.</summary>
     /// <param name="chain">The previous frame, or null if it is unknown. Receives the frame that was read.</param>
     /// <param name="header">Receives the header.</param>

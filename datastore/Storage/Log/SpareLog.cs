@@ -91,18 +91,31 @@ public sealed class SpareLog
         }
     }
 
+    /// <summary>Renames a segment without disturbing its readers.</summary>
+    internal void Rename(LogSegment segment, string name)
+    {
+        lock (_naming)
+        {
+            _disk.Rename(segment.Name, name);
+            segment.Name = name;
+        }
+    }
+
+    /// <summary>Returns the files of the live segments. The spare ones are not needed for a start.</summary>
+    internal NeededFile[] ListNeededFiles()
+    {
+        lock (_naming)
+        {
+            return [.. _segments.Live.Select(segment => new NeededFile(_disk.Describe(segment.Name), segment.FileBytes))];
+        }
+    }
+
     private bool TryKeep(LogSegment segment)
     {
         try
         {
             var (bytes, now) = (Measure(segment.Name), _options.UnixTimeMs());
-            lock (_naming)
-            {
-                var name = LogFormat.SpareName(segment.First, segment.Last, now);
-                _disk.Rename(segment.Name, name);
-                segment.Name = name;
-            }
-
+            Rename(segment, LogFormat.SpareName(segment.First, segment.Last, now));
             Interlocked.Add(ref _bytes, bytes);
             _segments.AddSpare(segment, bytes, now);
             return true;

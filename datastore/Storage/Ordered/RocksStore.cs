@@ -18,7 +18,7 @@ namespace Raft.Storage.Ordered;
 /// A snapshot is installed as the next generation. The CURRENT file is then replaced atomically, so that a crash cannot leave a mixture of
 /// two generations.
 /// </summary>
-public sealed class RocksStore : IStateStore, ISnapshotReceiver
+public sealed partial class RocksStore : IStateStore, ISnapshotReceiver
 {
     private const string CurrentName = "CURRENT";
     private const string GenerationPrefix = "generation-";

@@ -5,7 +5,7 @@ using Raft.Storage.Rocks;
 namespace Raft.Storage.Ordered;
 
 /// <summary>
-/// Records the first checksum error or lasting read error of a store, whichever operation meets it. A marker file carries the suspicion
+/// Records the first checksum error, lasting read error or lost file, whichever operation meets it. A marker file carries the suspicion
 /// across a restart, because opening a store reads little of it. Thread-safe.
 /// </summary>
 public sealed class StoreDamage
@@ -18,10 +18,19 @@ public sealed class StoreDamage
 
     internal StoreDamage(string storePath) => _marker = Path.Combine(storePath, MarkerName);
 
-    /// <summary>Completes with RocksDB's description of the damage.</summary>
+    /// <summary>Completes with a description of the damage.</summary>
     public Task<string> Found => _found.Task;
 
     public bool IsFound => _found.Task.IsCompleted;
+
+    /// <summary>Records damage. Only the first cause is kept.</summary>
+    public void Record(string cause)
+    {
+        if (_found.TrySetResult(cause))
+        {
+            TryUpdateMarker(() => File.WriteAllText(_marker, cause));
+        }
+    }
 
     /// <summary>Creates the exception for a failed operation on the store's own files, and records the damage that it reveals.</summary>
     internal StoreException Report(string failure, RocksException error)
@@ -54,14 +63,6 @@ public sealed class StoreDamage
         catch (RocksException error)
         {
             _found.TrySetResult(error.Message);
-        }
-    }
-
-    private void Record(string cause)
-    {
-        if (_found.TrySetResult(cause))
-        {
-            TryUpdateMarker(() => File.WriteAllText(_marker, cause));
         }
     }
 

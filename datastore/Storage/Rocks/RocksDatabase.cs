@@ -9,7 +9,7 @@ namespace Raft.Storage.Rocks;
 /// It can have a second column family for large values. That family is created on first use, because software that does
 /// not know it cannot open the database.
 /// </remarks>
-internal sealed unsafe class RocksDatabase : IDisposable
+internal sealed unsafe partial class RocksDatabase : IDisposable
 {
     private static readonly string[] FamilyNames = ["default", "values"];
 

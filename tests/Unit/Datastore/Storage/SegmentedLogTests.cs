@@ -68,8 +68,10 @@ public sealed class SegmentedLogTests
             Assert.True(model.Matches(Reopen(disk).Recovered));
         }, iter: 500);
 
-    [Fact]
-    public void A_crash_at_any_operation_leaves_a_log_prefix_that_includes_all_acknowledged_writes() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_crash_at_any_operation_leaves_a_log_prefix_that_includes_all_acknowledged_writes(bool renames) =>
         Gen.Int.Seeded().Sample(seed =>
         {
             var random = new Random(seed);
@@ -87,6 +89,11 @@ public sealed class SegmentedLogTests
                         var batch = NextBatch(random, ref sequence, ref model, out possible);
                         log.Append(batch);
                         possible = [model];
+                        if (renames && random.Next(4) == 0)
+                        {
+                            log.UseCurrentNames();
+                        }
+
                         if (random.Next(4) == 0)
                         {
                             log.CompactUpTo(model.IdAt(model.Committed));
@@ -95,7 +102,7 @@ public sealed class SegmentedLogTests
                 }
                 catch (IOException)
                 {
-                    disk = random.Next(3) == 0 ? disk.Copy() : disk.Crash(random.Next);
+                    disk = random.Next(3) == 0 ? disk.Copy() : disk.Crash(random.Next, renamesAtomically: renames);
                 }
 
                 var (reopened, recovered) = Reopen(disk);
@@ -250,6 +257,74 @@ public sealed class SegmentedLogTests
         log.Dispose();
         Assert.Equal([10, 100_000, 10], Reopen(disk).Recovered.Entries.Select(entry => entry.Data.Length));
     }
+
+    [Fact]
+    public void With_the_current_names_no_segment_is_named_like_a_log_and_the_loss_of_any_is_found()
+    {
+        var disk = NewDisk();
+        var (log, _) = Reopen(disk);
+        for (ulong index = 1; index <= 30; index++)
+        {
+            log.Append([Write(index, index, 500)]);
+            if (index == 15)
+                log.UseCurrentNames();
+        }
+
+        log.Dispose();
+
+        Assert.All(ListSegments(disk), static name => Assert.EndsWith(".wal", name, StringComparison.Ordinal));
+        Assert.Equal(30, Reopen(disk.Copy()).Recovered.Entries.Count);
+        Assert.All(ListSegments(disk), name =>
+        {
+            var damaged = disk.Copy();
+            damaged.Delete(name);
+            Assert.Throws<CorruptLogException>(() => Reopen(damaged));
+        });
+    }
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(5_000)]
+    public void With_the_current_names_a_last_segment_that_has_been_cut_is_whole_or_rejected(int entryBytes)
+    {
+        var disk = NewDisk();
+        var (log, _) = Reopen(disk);
+        log.UseCurrentNames();
+        for (ulong index = 1; index <= 3; index++)
+            log.Append([Write(index, index, entryBytes)]);
+        log.Dispose();
+
+        var last = ListSegments(disk)[^1];
+        var end = disk[last].AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
+        for (var cut = 0; cut <= disk[last].Length; cut++)
+        {
+            var damaged = disk.Copy();
+            damaged[last] = disk[last][..cut];
+            if (cut <= end)
+                Assert.Throws<CorruptLogException>(() => Reopen(damaged));
+            else
+                Assert.Equal(3, Reopen(damaged).Recovered.Entries.Count);
+        }
+    }
+
+    [Fact]
+    public void Continues_after_its_temporary_file_and_a_segment_that_awaits_its_new_name_have_been_removed()
+    {
+        var disk = NewDisk();
+        var (log, _) = Reopen(disk);
+        log.Append([Write(1, 1, 3_000)]);
+        log.PrepareNextSegment();
+        foreach (var name in disk.List())
+            disk.Delete(name);
+
+        log.UseCurrentNames();
+        log.Append([Write(2, 2, 3_000)]);
+        log.Dispose();
+
+        Assert.Equal(2, Reopen(disk).Recovered.Entries.Count);
+    }
+
+    private static List<string> ListSegments(InMemoryDisk disk) => [.. disk.List().Where(static name => LogFormat.SegmentNumber(name) > 0)];
 
     private static InMemoryDisk NewDisk()
     {
