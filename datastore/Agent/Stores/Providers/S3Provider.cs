@@ -156,9 +156,10 @@ internal sealed class S3Provider(S3Settings settings, CredentialFiles? secret, H
         },
         AmazonClientException { InnerException: { } inner } => Classify(inner) ?? StoreFailure.Unavailable,
 
-        // The SDK does not throw a specific exception type when it cannot find credentials.
+        // The SDK does not throw a specific exception type when it cannot find credentials, or when a single sign-on has expired.
         AmazonClientException when exception.Message.Contains("credentials", StringComparison.OrdinalIgnoreCase) =>
             StoreFailure.AccessDenied,
+        AmazonClientException when exception.Message.Contains("SSO", StringComparison.Ordinal) => StoreFailure.AccessDenied,
         AmazonClientException or XmlException => StoreFailure.Unavailable,
         _ => null,
     };
