@@ -2,6 +2,7 @@
 
 using System.CommandLine;
 using Amazon.Runtime.CredentialManagement;
+using Raft.Agent.Stores.Providers;
 using Raft.AgentApi;
 
 namespace Raft.Agent.Commands;
@@ -46,6 +47,8 @@ internal static class StoreFlags
             ("AZURE", [_, ..]) => AddAzure(call, remote, bucket, endpoint),
             _ => throw new FormatException($"invalid --store '{text}': expected {Forms}"),
         };
+        if (settings.Volume is { } volume && MountCheck.OfMachine.FindProblem(volume.Path) is { } problem)
+            call.Output.Say($"warning: {problem}.");
         return settings with { Encryption = ReadKeys(call) };
     }
 

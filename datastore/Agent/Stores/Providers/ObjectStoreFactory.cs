@@ -20,10 +20,10 @@ internal static class ObjectStoreFactory
         if (prefix.Length > 0 && !RetryingObjectStore.IsValidName(prefix))
             throw new ObjectStoreException(StoreFailure.InvalidSettings, $"invalid prefix '{prefix}': expected a path such as 'a/b'");
 
-        return new RetryingObjectStore(CreateProvider(settings), prefix.Length > 0 ? prefix + "/" : "", limits ?? new(), logger);
+        return new RetryingObjectStore(CreateProvider(settings, logger), prefix.Length > 0 ? prefix + "/" : "", limits ?? new(), logger);
     }
 
-    public static IStoreProvider CreateProvider(StoreSettings settings)
+    public static IStoreProvider CreateProvider(StoreSettings settings, ILogger logger)
     {
         var secret = settings.CredentialsDirectory is { } directory ? new CredentialFiles(directory)
             : settings.FindCredential is { } find ? new CredentialFiles(find)
@@ -39,7 +39,7 @@ internal static class ObjectStoreFactory
             ({ } s3, null, null, null) => new S3Provider(s3, secret, StoreHttp.CreateClient(settings.CaFile)),
             (null, { } gcs, null, null) => new GcsProvider(gcs, secret, StoreHttp.CreateHandler(settings.CaFile)),
             (null, null, { } azure, null) => new AzureProvider(azure, secret, StoreHttp.CreateClient(settings.CaFile)),
-            (null, null, null, { } volume) => new VolumeProvider(volume),
+            (null, null, null, { } volume) => new VolumeProvider(volume, settings.Prefix?.Trim('/'), MountCheck.OfMachine, logger),
             _ => throw new ObjectStoreException(StoreFailure.InvalidSettings, "set exactly one of s3, gcs, azure and volume"),
         };
     }

@@ -8,7 +8,8 @@ namespace Raft.Agent.Stores.Providers;
 
 /// <summary>Stores each object as a file. An upload writes and syncs a temporary file in the same directory, and then renames it.</summary>
 /// <remarks>File system calls cannot be canceled, so only the deadline of the Job limits the wait for an unresponsive volume.</remarks>
-internal sealed class VolumeProvider(VolumeSettings settings) : IStoreProvider
+/// <param name="storeFolder">The folder of the store on the volume, if it has one.</param>
+internal sealed class VolumeProvider(VolumeSettings settings, string? storeFolder, MountCheck mounts, ILogger logger) : IStoreProvider
 {
     private const string UploadSuffix = ".partial";
 
@@ -47,6 +48,8 @@ internal sealed class VolumeProvider(VolumeSettings settings) : IStoreProvider
 
     public Task<IMultipartUpload> StartUploadAsync(string key, CancellationToken cancellationToken)
     {
+        // An archiver runs for months, so a check at its start would not be enough.
+        RequireMount();
         var path = GetPath(key);
         var directory = new RealDisk(Directory.CreateDirectory(Path.GetDirectoryName(path)!).FullName);
         var temporaryName = $"{Guid.NewGuid():N}{UploadSuffix}";
@@ -108,15 +111,27 @@ internal sealed class VolumeProvider(VolumeSettings settings) : IStoreProvider
     {
     }
 
-    /// <summary>Rejects symbolic links, which could point to the Secrets of the pod.</summary>
+    private void RequireMount()
+    {
+        if (mounts.FindProblem(_root) is { } problem)
+            throw new ObjectStoreException(StoreFailure.Unavailable, problem);
+    }
+
+    /// <summary>Rejects symbolic links below the root, which could point to the Secrets of the pod.</summary>
     private string GetPath(string key)
     {
         if (!Directory.Exists(_root))
+        {
+            RequireMount();
             throw new ObjectStoreException(StoreFailure.BucketMissing, $"the directory {_root} does not exist");
+        }
+
         var path = Path.Join(_root, key);
-        return GetParents(path).Prepend(path).FirstOrDefault(static entry => new FileInfo(entry).LinkTarget is not null) is { } link
+        return key != "" && GetParents(path).Prepend(path).FirstOrDefault(IsLink) is { } link
             ? throw new ObjectStoreException(StoreFailure.InvalidSettings, $"{link} is a symbolic link; replace it with its target")
             : path;
+
+        static bool IsLink(string entry) => new FileInfo(entry).LinkTarget is not null;
     }
 
     /// <summary>Returns the directories between a file and the root, starting with the innermost one.</summary>
@@ -135,21 +150,8 @@ internal sealed class VolumeProvider(VolumeSettings settings) : IStoreProvider
     private List<FileInfo> FindFiles(string prefix)
     {
         var directory = new DirectoryInfo(GetPath(prefix[..(prefix.LastIndexOf('/') + 1)]));
-        var start = Path.Join(_root, prefix);
-        var options = new EnumerationOptions
-        {
-            RecurseSubdirectories = true,
-            AttributesToSkip = FileAttributes.ReparsePoint,
-            IgnoreInaccessible = false,
-        };
-        try
-        {
-            return [.. directory.EnumerateFiles("*", options).Where(file => file.FullName.StartsWith(start, StringComparison.Ordinal))];
-        }
-        catch (DirectoryNotFoundException) when (!directory.Exists)
-        {
-            return [];
-        }
+        var top = Path.Join(_root, storeFolder).TrimEnd('/') + "/";
+        return new VolumeListing(top, logger).Find(directory, start: $"{_root.TrimEnd('/')}/{prefix}");
     }
 
     private Task RemoveAsync(string path)

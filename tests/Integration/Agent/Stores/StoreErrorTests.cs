@@ -2,6 +2,7 @@
 
 using System.Net.Sockets;
 using Azure.Identity;
+using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Agent.Stores;
 using Raft.Agent.Stores.Providers;
 using Raft.ObjectStores;
@@ -17,7 +18,7 @@ public sealed class StoreErrorTests
     {
         await using var bucket = await TestBucket.CreateAsync(StoreKind.Minio);
         var proxy = await bucket.StartProxyAsync();
-        using var provider = ObjectStoreFactory.CreateProvider(bucket.Settings);
+        using var provider = ObjectStoreFactory.CreateProvider(bucket.Settings, NullLogger.Instance);
 
         proxy.Inject(StoreFault.BucketLock, skip: 1);
 

@@ -129,7 +129,7 @@ public sealed class StoreRetryTests
     {
         await using var bucket = await TestBucket.CreateAsync(kind);
         var proxy = await bucket.StartProxyAsync();
-        using var provider = ObjectStoreFactory.CreateProvider(bucket.Settings);
+        using var provider = ObjectStoreFactory.CreateProvider(bucket.Settings, NullLogger.Instance);
         var reads = 0;
         var body = new UploadBody(new byte[32 * 1024 * 1024], () => Interlocked.Increment(ref reads));
         Task upload;
@@ -149,7 +149,7 @@ public sealed class StoreRetryTests
     public async Task A_transfer_that_takes_longer_than_the_retry_period_is_still_retried()
     {
         var limits = new StoreLimits { SilenceTimeout = TimeSpan.FromSeconds(0.05), RetryPeriod = TimeSpan.FromSeconds(0.2) };
-        using var provider = new VolumeProvider(new("/unused"));
+        using var provider = new VolumeProvider(new("/unused"), storeFolder: null, MountCheck.OfMachine, NullLogger.Instance);
         var attempts = 0;
 
         await new StoreRequests(provider, limits, NullLogger.Instance).SendAsync("write", "a", async _ =>
