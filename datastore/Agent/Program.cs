@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Collections;
 using System.Runtime.InteropServices;
 using Raft.Agent.Commands;
 using Raft.AgentApi;
@@ -22,13 +23,22 @@ internal static class Program
 
         return arguments.Length == 0 && Environment.GetEnvironmentVariable(AgentProtocol.TaskVariable) is { } json
             ? await RunTaskAsync(json, stopping.Token)
-            : await AgentCommand.RunAsync(arguments, Environment.GetEnvironmentVariable, Console.Out, Console.Error, stopping.Token);
+            : await RunCommandAsync(arguments, stopping.Token);
 
         void Stop(PosixSignalContext signal)
         {
             signal.Cancel = true;
             stopping.Cancel();
         }
+    }
+
+    private static Task<int> RunCommandAsync(string[] arguments, CancellationToken stopping)
+    {
+        var environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
+            .ToDictionary(static entry => (string)entry.Key, static entry => (string)entry.Value!);
+        foreach (var (name, value) in ProviderVariables.FindRepairs(environment))
+            Environment.SetEnvironmentVariable(name, value);
+        return AgentCommand.RunAsync(arguments, environment, Console.Out, Console.Error, stopping);
     }
 
     /// <summary>Runs a task of the operator.</summary>

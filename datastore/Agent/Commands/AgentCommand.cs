@@ -18,7 +18,7 @@ internal static class AgentCommand
     private const int FileError = 74;
 
     public static async Task<int> RunAsync(
-        string[] arguments, Func<string, string?> environment, TextWriter output, TextWriter error, CancellationToken stop)
+        string[] arguments, IReadOnlyDictionary<string, string> environment, TextWriter output, TextWriter error, CancellationToken stop)
     {
         // RootCommand would mistake ".Agent" in the name of the executable for a file extension.
         var root = new Command("raft-agent", "Verified backups, point-in-time recovery, rollbacks and standbys.") { new HelpOption() };
@@ -40,13 +40,22 @@ internal static class AgentCommand
 
         var (selected, runAsync) = Array.Find(commands, one => one.Command == parsed.CommandResult.Command);
         var terminal = new CommandOutput(output, error, logsDetails: selected?.Name is ArchiveCommand.Name or FollowCommand.Name);
-        var call = new CommandContext(parsed, environment, terminal, stop);
+        var call = new CommandContext(parsed, environment.GetValueOrDefault, terminal, stop);
         try
         {
             // The words after a mistyped flag can be a password.
-            return parsed.UnmatchedTokens is [var word, ..] ? throw new FormatException($"unknown flag or word '{word.Split('=')[0]}'")
-                : parsed.Errors is [var mistake, ..] ? throw new FormatException(mistake.Message)
-                : await runAsync(call);
+            if (parsed.UnmatchedTokens is [var word, ..])
+                throw new FormatException($"unknown flag or word '{word.Split('=')[0]}'");
+            if (parsed.Errors is [var mistake, ..])
+                throw new FormatException(mistake.Message);
+
+            // A restore must stay possible in an emergency, and a standby has neither a key nor a retention.
+            var changesData = selected!.Name is "backup" or ArchiveCommand.Name or "verify"
+                || (selected.Name == "rollback" && PrefixRollbackCommand.Writes(call));
+            new VariableCheck(root.Subcommands.Prepend(root).SelectMany(static one => one.Options)).Run(environment, changesData, terminal);
+            foreach (var name in ProviderVariables.FindQuotedCredentials(environment))
+                terminal.Say($"warning: the quotes in {name} count as part of its value; remove them if the store rejects it.");
+            return await runAsync(call);
         }
         catch (Exception problem)
         {

@@ -6,6 +6,7 @@ using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
 using Raft.Client.Commands;
+using Raft.Client.Settings;
 using Raft.Protocol.V1;
 
 namespace Raft.Agent.Commands;
@@ -15,6 +16,8 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
 {
     /// <summary>Marks the backups and the log that the commands have written. No schedule of the operator can have this name.</summary>
     public const string Schedule = "raft-agent:command";
+
+    public const string VariablePrefix = "RAFT_AGENT_";
 
     private const string DefaultNamespace = "default", DefaultName = "raft";
 
@@ -69,8 +72,8 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
 
     public string? GetSetting(Option<string> flag) => Get(flag) is [_, ..] text ? text : Variable(VariableOf(flag.Name[2..]));
 
-    /// <summary>Returns null for an empty variable too. A file from Windows leaves a carriage return in each value.</summary>
-    public string? Variable(string name) => environment(name)?.Trim() is [_, ..] text ? text : null;
+    /// <summary>Returns null for an empty variable too.</summary>
+    public string? Variable(string name) => Variables.Read(environment, name);
 
     /// <summary>The temporary directory often is in memory, and too small for a store.</summary>
     public string GetScratchParent() =>
@@ -178,5 +181,5 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
         }
     }
 
-    private static string VariableOf(string flag) => $"RAFT_AGENT_{flag.ToUpperInvariant().Replace('-', '_')}";
+    private static string VariableOf(string flag) => VariablePrefix + flag.ToUpperInvariant().Replace('-', '_');
 }

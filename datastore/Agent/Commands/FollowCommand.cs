@@ -16,7 +16,7 @@ internal static class FollowCommand
 {
     public const string Name = "follow";
 
-    private const string Variables = "RAFT_AGENT_";
+    private const string Variables = CommandContext.VariablePrefix;
 
     private static readonly ConnectionOptions Source =
         new("source-", Variables, ("endpoints", "Comma-separated client URLs of the source."));

@@ -2,6 +2,7 @@
 
 using System.CommandLine;
 using System.Text;
+using Raft.Client.Settings;
 
 namespace Raft.Client.Commands;
 
@@ -30,24 +31,33 @@ public sealed class ConnectionOptions(string prefix, string variablePrefix, (str
     /// <summary>Also reads the certificates once, so that a mistake in them is not reported as a failed connection.</summary>
     public ConnectionFlags Read(ParseResult parsed, Func<string, string?> environment)
     {
-        var certificates = new ClientCertificates(Get(_authority), Get(_certificate), Get(_key));
+        var certificates = new ClientCertificates(GetFile(_authority), GetFile(_certificate), GetFile(_key));
         certificates.Read();
         var scheme = (certificates.AuthorityFile ?? certificates.CertificateFile) is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps;
         var urls =
             from text in (Get(_endpoints) ?? "127.0.0.1:2379").Split(',', StringSplitOptions.TrimEntries)
             select MemberChannel.ParseUrl(text.Contains("://", StringComparison.Ordinal) ? text : $"{scheme}://{text}")
                 ?? throw new FormatException($"invalid endpoint '{text}': expected HOST:PORT, or an http or https URL");
-        (string, string)? user = (Get(_user), Get(_password)) switch
+
+        // The login decides whether quotes and line ends belong to the credentials.
+        (string, string)? user = (Get(_user) is null ? null : GetExact(_user), GetExact(_password)) switch
         {
             (null, _) => null,
-            ({ } name, { } password) => (name, password),
+            ({ } name, { } password) when Get(_password) is not null || !name.Contains(':', StringComparison.Ordinal) => (name, password),
             ({ } both, _) when both.Split(':', 2) is [var name, var password] => (name, password),
             ({ } name, _) => (name, AskForPassword()),
         };
         return new([.. urls], certificates, user) { HasEndpoints = Get(_endpoints) is not null };
 
-        string? Get(Option<string> flag) =>
-            (parsed.GetValue(flag) ?? environment(VariableOf(flag.Name[2..], variablePrefix))) is [_, ..] text ? text : null;
+        string? Get(Option<string> flag) => NullIfEmpty(parsed.GetValue(flag) ?? Variables.Read(environment, NameOf(flag)));
+
+        string? GetExact(Option<string> flag) => NullIfEmpty(parsed.GetValue(flag) ?? Variables.FindExact(environment, NameOf(flag)));
+
+        string? GetFile(Option<string> flag) => GetExact(flag) is var exact && File.Exists(exact) ? exact : Get(flag);
+
+        string NameOf(Option<string> flag) => VariableOf(flag.Name[2..], variablePrefix);
+
+        static string? NullIfEmpty(string? text) => text is "" ? null : text;
     }
 
     private static string VariableOf(string flag, string variablePrefix) => variablePrefix + flag.ToUpperInvariant().Replace('-', '_');

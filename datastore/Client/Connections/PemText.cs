@@ -2,7 +2,7 @@
 
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
+using Raft.Client.Settings;
 
 namespace Raft.Client.Connections;
 
@@ -11,9 +11,9 @@ namespace Raft.Client.Connections;
 /// </summary>
 public static class PemText
 {
-    public static string Read(string file) => Clean(File.ReadAllText(file));
+    public static string Read(string file) => Clean(SettingText.ReadFile(file));
 
-    public static string Decode(byte[] bytes) => Clean(Encoding.UTF8.GetString(bytes));
+    public static string Decode(byte[] bytes) => Clean(SettingText.Decode(bytes));
 
     /// <param name="keyFile">Null if the key is in the certificate's file.</param>
     public static X509Certificate2 ReadPair(string certificateFile, string? keyFile) =>
@@ -31,5 +31,5 @@ public static class PemText
         return null;
     }
 
-    private static string Clean(string text) => text.Replace('\uFEFF', '\n');
+    private static string Clean(string text) => text.Replace(SettingText.ByteOrderMark, '\n');
 }

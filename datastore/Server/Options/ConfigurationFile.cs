@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Client.Settings;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -34,7 +35,7 @@ internal sealed class ConfigurationFile(string path, List<string> problems)
         try
         {
             var yaml = new YamlStream();
-            yaml.Load(parser = new Parser(new StringReader(File.ReadAllText(path))));
+            yaml.Load(parser = new Parser(new StringReader(SettingText.ReadFile(path))));
             foreach (var document in yaml.Documents)
                 ReadSection(document.RootNode, static key => key);
         }
@@ -46,7 +47,7 @@ internal sealed class ConfigurationFile(string path, List<string> problems)
         {
             // The scanner reports a misplaced tab at the start of the file.
             var line = error.Message.Contains(" tab ", StringComparison.Ordinal)
-                ? File.ReadLines(path).TakeWhile(text => !text.TrimStart(' ').StartsWith('\t')).Count() + 1
+                ? SettingText.ReadFile(path).Split('\n').TakeWhile(text => !text.TrimStart(' ').StartsWith('\t')).Count() + 1
                 : ((error as YamlException)?.Start ?? parser?.Current?.End)?.Line;
             problems.Add($"{path}:{line}: invalid YAML: {error.Message}");
         }

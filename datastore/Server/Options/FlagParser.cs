@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Client.Settings;
+
 namespace Raft.Server.Options;
 
 /// <summary>
@@ -10,15 +12,15 @@ internal sealed class FlagParser
 {
     public FlagParser(IEnumerable<string> arguments, List<string> problems)
     {
-        var rest = new Queue<string>(arguments.SelectMany(argument =>
-            argument is ['@', _, ..] ? ReadResponseFile(argument[1..], problems) : [argument]));
-        while (rest.TryDequeue(out var argument) && argument != "--")
+        var rest = new Queue<SettingValue>(arguments.SelectMany(argument =>
+            argument is ['@', _, ..] ? ReadResponseFile(argument[1..], problems) : [new(argument)]));
+        while (rest.TryDequeue(out var argument) && argument.Text != "--")
         {
             if (Read(argument, rest) is { } problem)
                 problems.Add(problem);
         }
 
-        problems.AddRange(rest.Select(argument => $"unexpected argument '{argument}' after --"));
+        problems.AddRange(rest.Select(argument => $"unexpected argument '{argument.Text}' after --"));
     }
 
     /// <summary>The values by the name of their setting. They can be empty.</summary>
@@ -31,12 +33,11 @@ internal sealed class FlagParser
     public bool WantsVersion { get; private set; }
 
     /// <summary>Returns the arguments in a file that was given as <c>@FILE</c>.</summary>
-    private static IEnumerable<string> ReadResponseFile(string path, List<string> problems)
+    private static List<SettingValue> ReadResponseFile(string path, List<string> problems)
     {
         try
         {
-            return File.ReadAllLines(path).Where(static line => !line.TrimStart().StartsWith('#'))
-                .SelectMany(System.CommandLine.Parsing.CommandLineParser.SplitCommandLine);
+            return FlagFile.Read(path);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -45,8 +46,9 @@ internal sealed class FlagParser
         }
     }
 
-    private string? Read(string argument, Queue<string> rest)
+    private string? Read(SettingValue word, Queue<SettingValue> rest)
     {
+        var argument = word.Text;
         if (argument is "gateway" or "grpc-proxy")
             return $"there is no command '{argument}'; etcd's own {argument} can connect to this server";
         if (argument is not ['-', _, ..])
@@ -60,10 +62,11 @@ internal sealed class FlagParser
             return null;
 
         var setting = SettingList.Find(name);
+        var literal = word.Literal.Split(['=', ':'], 2).ElementAtOrDefault(1);
         var isBoolean = setting is { IsBoolean: true };
         if (value is null && rest.TryPeek(out var next)
-            && (isBoolean ? SettingValues.TryFlag(next) is not null : next is not ['-', '-', ..]))
-            value = rest.Dequeue();
+            && (isBoolean ? SettingValues.TryFlag(next.Text) is not null : next.Text is not ['-', '-', ..]))
+            (value, literal) = rest.Dequeue();
         if (setting is null && name != "config-file")
             return $"unknown flag --{name}";
 
@@ -71,10 +74,11 @@ internal sealed class FlagParser
         if (isBoolean ? value is "" && name == "force-new-cluster" : value is null)
             return $"--{name} needs a value";
 
+        var written = isBoolean && string.IsNullOrEmpty(value) ? new SettingValue("true") : new(value!, literal!);
         if (setting is null)
-            ConfigFile = value;
+            ConfigFile = written.Effective;
         else
-            Values[setting.Name] = new GivenValue(isBoolean && string.IsNullOrEmpty(value) ? "true" : value!, $"--{name}");
+            Values[setting.Name] = new GivenValue(written, $"--{name}");
         return null;
     }
 }

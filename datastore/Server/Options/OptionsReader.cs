@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Text.RegularExpressions;
+using Raft.Client.Settings;
 
 namespace Raft.Server.Options;
 
@@ -8,7 +8,7 @@ namespace Raft.Server.Options;
 /// Reads the settings. In order of precedence, the sources are flags, <c>RAFT_*</c> variables, the configuration file, <c>ETCD_*</c>
 /// variables, and the defaults. An empty value counts as unset. All problems are reported together.
 /// </summary>
-internal static partial class OptionsReader
+internal static class OptionsReader
 {
     /// <summary>Exit code for invalid settings.</summary>
     public const int BadSettings = 64;
@@ -29,8 +29,8 @@ internal static partial class OptionsReader
             return (null, 0);
         }
 
-        var ownFile = flags.ConfigFile is [_, ..] ? flags.ConfigFile : environment($"{OwnPrefix}CONFIG_FILE");
-        var path = ownFile is [_, ..] ? ownFile : environment($"{EtcdPrefix}CONFIG_FILE");
+        var ownFile = flags.ConfigFile is [_, ..] ? flags.ConfigFile : Variables.Read(environment, $"{OwnPrefix}CONFIG_FILE");
+        var path = ownFile is [_, ..] ? ownFile : Variables.Read(environment, $"{EtcdPrefix}CONFIG_FILE");
         var file = path is [_, ..] ? new ConfigurationFile(path, problems).Read() : [];
         var own = ReadVariables(OwnPrefix, environment);
         var etcd = ReadVariables(EtcdPrefix, environment);
@@ -41,7 +41,10 @@ internal static partial class OptionsReader
             return (null, 0);
         }
 
-        var options = Combine(setting => Find(setting.Name, flags.Values, own, file, etcd), problems);
+        var directory = FindDataDirectory(flags.Values, own, file, etcd);
+        var quoted = directory.KeepsQuotes ? new GivenValue(directory, "--data-dir") : null;
+        var options = Combine(
+            setting => (setting.Name == "data-dir" ? quoted : null) ?? Find(setting.Name, flags.Values, own, file, etcd), problems);
         if (problems.Count == 0)
         {
             // The released versions ignored ETCD_* variables, and read an empty flag as "true".
@@ -56,7 +59,7 @@ internal static partial class OptionsReader
                 FormerDataDirectory = Released("data-dir") ?? $"{Released("name") ?? "default"}.raft",
                 EtcdDataDirectory = OfEtcd("data-dir") ?? $"{OfEtcd("name") ?? "default"}.etcd",
             };
-            return (options, 0);
+            return (quoted is null ? options : options.WithNotice(directory.QuotesWarning), 0);
         }
 
         error.WriteLine("Invalid settings:");
@@ -91,21 +94,30 @@ internal static partial class OptionsReader
         from prefix in new[] { OwnPrefix, EtcdPrefix }
         let known = SettingList.All.SelectMany(setting => setting.Names).Append("config-file")
         from variable in variables.Except(known.Select(name => Setting.ToVariable(prefix, name)))
-        where variable.StartsWith(prefix, StringComparison.Ordinal) && !ServiceLink().IsMatch(variable)
+        where variable.StartsWith(prefix, StringComparison.Ordinal) && !Variables.IsOfService(variable)
         select variable;
 
     private static GivenValue? Find(string name, params Dictionary<string, GivenValue>[] sources) =>
         sources.Select(source => source.GetValueOrDefault(name)).FirstOrDefault(value => value is { Text.Length: > 0 });
 
-    /// <summary>Trims the values, because a file of variables may have Windows line endings.</summary>
+    /// <summary>Quotes can also be in the name, from which the default is derived.</summary>
+    private static SettingValue FindDataDirectory(params Dictionary<string, GivenValue>[] sources)
+    {
+        return new(Select(static value => value.Text), Select(static value => value.Literal));
+
+        string Select(Func<SettingValue, string> reading)
+        {
+            return First("data-dir") ?? $"{First("name") ?? "default"}.raft";
+
+            string? First(string name) => sources.Where(source => source.ContainsKey(name)).Select(source => reading(source[name].Written))
+                .FirstOrDefault(static text => text.Length > 0);
+        }
+    }
+
     private static Dictionary<string, GivenValue> ReadVariables(string prefix, Func<string, string?> environment) =>
         (from setting in SettingList.All
          from variable in setting.Names.Select(name => Setting.ToVariable(prefix, name))
-         let text = environment(variable)?.Trim()
-         where !string.IsNullOrEmpty(text)
-         select (setting.Name, new GivenValue(text, variable))).DistinctBy(pair => pair.Name).ToDictionary();
-
-    /// <summary>Matches the variables that Kubernetes sets for a Service, such as ETCD_SERVICE_HOST and ETCD_PORT_2379_TCP.</summary>
-    [GeneratedRegex("_(SERVICE_HOST$|SERVICE_PORT|PORT$|PORT_[0-9])")]
-    private static partial Regex ServiceLink();
+         let value = Variables.Find(environment, variable)
+         where value is { Literal.Length: > 0 }
+         select (setting.Name, new GivenValue(value, variable))).DistinctBy(pair => pair.Name).ToDictionary();
 }

@@ -2,8 +2,8 @@
 
 using System.Buffers;
 using System.Security.Cryptography;
-using System.Text;
 using Raft.AgentApi;
+using Raft.Client.Settings;
 
 namespace Raft.Agent.Stores.Encryption;
 
@@ -80,7 +80,9 @@ internal sealed class KeyRing
         try
         {
             return Decode(File.ReadAllBytes(file)) ?? throw new ObjectStoreException(
-                StoreFailure.InvalidSettings, $"{file} does not contain a 256-bit key; create one with 'openssl rand -base64 32'");
+                StoreFailure.InvalidSettings,
+                $"{file} does not contain a 256-bit key: expected 32 bytes, 64 hexadecimal digits or 44 characters of Base64. Existing "
+                + "backups need their original key; only for a new store, create one with 'openssl rand -base64 32'");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -90,10 +92,11 @@ internal sealed class KeyRing
 
     private static byte[]? Decode(byte[] content)
     {
+        // Any bytes can be a binary key, also those of a byte order mark or a line end.
         if (content.Length == ChunkCipher.KeyBytes)
             return content;
 
-        var text = Encoding.ASCII.GetString(content).Trim();
+        var text = string.Concat(SettingText.Clean(SettingText.Decode(content)).Where(static character => !char.IsWhiteSpace(character)));
         var key = new byte[ChunkCipher.KeyBytes];
         var isDecoded = Convert.FromHexString(text, key, out _, out var length) == OperationStatus.Done
             || Convert.TryFromBase64String(text, key, out length);

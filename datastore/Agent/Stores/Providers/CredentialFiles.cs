@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Client.Settings;
+
 namespace Raft.Agent.Stores.Providers;
 
 /// <summary>A mounted Secret. Providers read it for each request, so that rotated credentials take effect without a restart.</summary>
@@ -22,7 +24,7 @@ internal sealed class CredentialFiles(Func<string, string?> find)
         {
             // A Secret that was created from a file often ends with a line break.
             var path = Path.Combine(directory, key);
-            return File.Exists(path) && File.ReadAllText(path).Trim() is { Length: > 0 } value ? value : null;
+            return File.Exists(path) && SettingText.Trim(SettingText.ReadFile(path)) is { Length: > 0 } value ? value : null;
         }
         catch (UnauthorizedAccessException exception)
         {

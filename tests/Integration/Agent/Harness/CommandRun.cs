@@ -13,8 +13,7 @@ internal sealed record CommandRun(int ExitCode, string Output, string Error)
     public static async Task<CommandRun> OfAsync(Dictionary<string, string> variables, string[] arguments, int? expected = 0)
     {
         using StringWriter output = new(), error = new();
-        var code = await AgentCommand.RunAsync(
-            arguments, variables.GetValueOrDefault, output, error, TestContext.Current.CancellationToken);
+        var code = await AgentCommand.RunAsync(arguments, variables, output, error, TestContext.Current.CancellationToken);
         Assert.True(expected is null || code == expected, $"{string.Join(' ', arguments)} exited with {code}: {error}{output}");
         return new(code, output.ToString(), error.ToString());
     }

@@ -122,7 +122,21 @@ public sealed class EncryptionTests : IDisposable
     public void The_key_ID_does_not_depend_on_the_encoding()
     {
         foreach (var text in new[] { Convert.ToHexString(Key), Convert.ToBase64String(Key) })
-            Assert.Equal(_keys.CurrentKeyId, Load(Encoding.ASCII.GetBytes(text + "\n")).CurrentKeyId);
+        {
+            foreach (var encoding in new[] { Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode })
+            {
+                string[] saved = [$"{text}\n", $"\uFEFF{text}\r\n", $"\"{text}\" \r\n", text.Insert(30, "\n")];
+                Assert.All(saved, one => Assert.Equal(_keys.CurrentKeyId, Load(encoding.GetBytes(one)).CurrentKeyId));
+            }
+        }
+    }
+
+    [Fact]
+    public void A_binary_key_that_looks_like_saved_text_stays_as_it_is()
+    {
+        var key = Encoding.UTF8.GetBytes($"\uFEFF'{new string('a', 25)}'\r\n");
+
+        Assert.Equal(Load(Encoding.ASCII.GetBytes(Convert.ToHexString(key))).CurrentKeyId, Load(key).CurrentKeyId);
     }
 
     [Fact]

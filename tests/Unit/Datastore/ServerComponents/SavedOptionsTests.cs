@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Text;
+using Raft.Server.Options;
+
+namespace Raft.ServerComponents.Tests;
+
+/// <summary>Flag files and variables as people save them.</summary>
+public sealed class SavedOptionsTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-server-tests-");
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Theory]
+    [InlineData("--data-dir='/a b'", "/a b")]
+    [InlineData("--data-dir '/a \"b\"'", "/a \"b\"")]
+    [InlineData("'--data-dir=/a'\r--name=b", "/a")]
+    [InlineData("--name b \\\r\n  --data-dir=/a # the fast disk\r\n", "/a")]
+    [InlineData("--name=b\n\uFEFF--data-dir=/a#1", "/a#1")]
+    [InlineData("--data-dir=/o'brien --name=o'neill", "/o'brien")]
+    [InlineData("--data-dir=\"'/a'\"", "'/a'")]
+    [InlineData("--data-dir='' --name='b'", "b.raft")]
+    public void A_flag_file_has_the_quotes_of_a_shell(string text, string directory) =>
+        Assert.Equal(directory, Read([$"@{Save(Encoding.UTF8.GetBytes(text))}"]).DataDirectory);
+
+    [Theory]
+    [InlineData("utf-8", "\uFEFF")]
+    [InlineData("utf-16", "\uFEFF")]
+    [InlineData("utf-16", "")]
+    [InlineData("utf-16BE", "\uFEFF")]
+    [InlineData("utf-16BE", "")]
+    public void Files_can_have_any_Unicode_encoding(string name, string mark)
+    {
+        var encoding = Encoding.GetEncoding(name);
+
+        Assert.Equal("zürich", Read([$"@{Save(encoding.GetBytes($"{mark}--name=zürich\r\n"))}"]).Name);
+        Assert.Equal("zürich", Read([], ("RAFT_CONFIG_FILE", $"'{Save(encoding.GetBytes($"{mark}name: zürich\r\n"))}'\r")).Name);
+    }
+
+    [Theory]
+    [InlineData("RAFT_DATA_DIR", "\"/a\"\r")]
+    [InlineData("\uFEFFETCD_DATA_DIR", "'/a'")]
+    public void A_variable_loses_its_quotes(string name, string value) => Assert.Equal("/a", Read([], (name, value)).DataDirectory);
+
+    [Fact]
+    public void A_directory_with_quotes_in_its_name_stays_in_use_while_it_holds_data()
+    {
+        // A path that begins with a quote is relative to the working directory.
+        var name = $"'{Path.GetRandomFileName()}'";
+        var literal = Directory.CreateDirectory($"{name}.raft");
+        var quoted = Directory.CreateDirectory(name);
+        try
+        {
+            var flags = $"@{Save(Encoding.UTF8.GetBytes($"--data-dir={name}"))}";
+            Assert.Equal(name.Trim('\''), Read([flags]).DataDirectory);
+
+            literal.CreateSubdirectory("log");
+            quoted.CreateSubdirectory("log");
+            ServerOptions[] all = [Read([flags]), Read([], ("ETCD_DATA_DIR", name)), Read([], ("RAFT_NAME", name))];
+            Assert.Equal([name, name, literal.Name], all.Select(options => options.DataDirectory));
+            Assert.All(all, options => Assert.Contains("holds data", Assert.Single(options.Notices), StringComparison.Ordinal));
+        }
+        finally
+        {
+            literal.Delete(recursive: true);
+            quoted.Delete(recursive: true);
+        }
+    }
+
+    private static ServerOptions Read(string[] arguments, params (string Name, string Value)[] variables)
+    {
+        var error = new StringWriter();
+        var (options, _) = OptionsReader.Read(arguments, variables.ToDictionary().GetValueOrDefault, error);
+        Assert.True(options is not null, error.ToString());
+        return options;
+    }
+
+    private string Save(byte[] content)
+    {
+        var path = Path.Combine(_folder.FullName, Path.GetRandomFileName());
+        File.WriteAllBytes(path, content);
+        return path;
+    }
+}
