@@ -18,7 +18,9 @@ for group in "$@"; do
     Lab:extras) command -v google-chrome > /dev/null || packages+=(chromium fonts-dejavu-core) ;;
     Operator:programs) packages+=(jq openssl prometheus) ;;
     Robustness:programs) [ "$(id -u)" != 0 ] || packages+=(e2fsprogs iproute2 iptables gcc libc6-dev golang-go golang-etcd-server-dev) ;;
-    Server:programs) packages+=(etcd-client curl haproxy nginx libnginx-mod-stream jq openssl procps python3-etcd3 python3-grpcio prometheus) ;;
+    Server:programs)
+      packages+=(etcd-client curl gcc haproxy libc6-dev nginx libnginx-mod-stream jq openssl procps python3-etcd3 python3-grpcio prometheus)
+      ;;
     Server:extras) packages+=(golang-go golang-etcd-server-dev patroni python3-etcd postgresql) ;;
   esac
 done

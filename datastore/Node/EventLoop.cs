@@ -70,7 +70,9 @@ internal sealed class EventLoop
         Membership = new MembershipView(options, ports);
         _applier = new Applier(Store, Membership.Directory, Watches, _proposalQueue, options.KeysPerIterationMax, options.VersionRules);
         _halt = new StoreHalt(ports.IsDamage, HandleHalt);
-        _applyQueue = new ApplyQueue(options, ports, Inbox, _applier, _halt, HandleApplied, Membership.HandleChange);
+        var recovered = log.Entries.Count > 0 ? log.Entries[^1].Id.Index : log.Base.Index;
+        var largeWrites = new LargeWrites(options, ports, Inbox, Store, _applier, _halt, recovered);
+        _applyQueue = new ApplyQueue(options, ports, Inbox, _applier, largeWrites, _halt, HandleApplied, Membership.HandleChange);
         var recovery = Recovery.Combine(log, _applier.Record);
         Consensus = new ConsensusModule(options.Consensus, recovery.State);
 

@@ -73,6 +73,9 @@ public sealed record NodeOptions
     /// <summary>The memory that one write may use, in bytes. An expired lease that needs more is revoked in batches.</summary>
     public long WriteBytesMax { get; init; } = long.MaxValue;
 
+    /// <summary>Returns the memory of a member whose <see cref="WriteBytesMax"/> is the given size.</summary>
+    public Func<long, long> GetMemoryForWrite { get; init; } = static bytes => bytes;
+
     /// <summary>The disk space that a member keeps free of new data, in bytes.</summary>
     public long ReserveBytes { get; init; } = 64L * 1024 * 1024;
 

@@ -38,6 +38,9 @@ public sealed record NodePorts(
     /// <summary>Called from any thread if a part of the spare log cannot be read. The member continues without that part.</summary>
     public Action<Exception> SpareLogLost { get; init; } = static _ => { };
 
+    /// <summary>Called from any thread with a problem that the administrator should know of, although the member continues.</summary>
+    public Action<string> Warn { get; init; } = static _ => { };
+
     /// <summary>Gets the duration of a step of history compaction, and calls back from any thread when the next one may run.</summary>
     public Action<TimeSpan, Action> PauseCompaction { get; init; } = static (_, resume) => resume();
 

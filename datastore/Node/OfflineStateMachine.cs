@@ -83,7 +83,7 @@ public sealed class OfflineStateMachine : IDisposable
         var batch = _applier.Prepare([entry], shouldStop: static () => false);
         if (batch.Expensive is { } expensive)
         {
-            var (result, leaseChanges) = _applier.Run(expensive);
+            var (result, leaseChanges, _) = _applier.Run(expensive);
             _applier.Complete(expensive, result, leaseChanges);
         }
         else

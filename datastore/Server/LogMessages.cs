@@ -220,6 +220,9 @@ internal static partial class LogMessages
         "Dropping the oldest part of the spare log; members that need it get a snapshot. Check the disk. {Error}")]
     public static partial void SpareLogLost(this ILogger logger, string error);
 
+    [LoggerMessage(170, LogLevel.Warning, "{Problem}")]
+    public static partial void NodeWarning(this ILogger logger, string problem);
+
     [LoggerMessage(107, LogLevel.Warning, "Asking clients to reconnect to another member, because this one cannot serve them: {Reason}")]
     public static partial void RedirectingClients(this ILogger logger, string reason);
 }

@@ -118,12 +118,14 @@ internal sealed class Applier
     /// Applies an expensive command on a background thread. In the meantime, the event loop must not start another transaction, and it must
     /// not use <see cref="Record"/> until the command has been completed, because the store is ahead of the record.
     /// </summary>
-    public (CommandResult Result, IReadOnlyList<LeaseChange> LeaseChanges) Run(ExpensiveCommand expensive)
+    /// <returns>The outcome, and the size of the changes in bytes.</returns>
+    public (CommandResult Result, IReadOnlyList<LeaseChange> LeaseChanges, long Bytes) Run(ExpensiveCommand expensive)
     {
         var transaction = _store.Begin();
         var result = Apply(transaction, expensive.Command, Record);
+        var bytes = transaction.PendingBytes;
         Commit(transaction, Record.Advance(expensive.Entry.Id));
-        return (result, transaction.LeaseChanges);
+        return (result, transaction.LeaseChanges, bytes);
     }
 
     /// <summary>Records the result of an expensive command and completes its proposal. Runs in the event loop.</summary>

@@ -17,8 +17,8 @@ namespace Raft.Node.Applying;
 /// <param name="onApplied">Called after each batch.</param>
 /// <param name="onMembersTracked">Called after a membership change that a halted store could not record.</param>
 internal sealed class ApplyQueue(
-    NodeOptions options, NodePorts ports, Inbox inbox, Applier applier, StoreHalt halt, Action<AppliedBatch> onApplied,
-    Action onMembersTracked)
+    NodeOptions options, NodePorts ports, Inbox inbox, Applier applier, LargeWrites largeWrites, StoreHalt halt,
+    Action<AppliedBatch> onApplied, Action onMembersTracked)
 {
     private const int SlowApplyMs = 100;
 
@@ -222,7 +222,7 @@ internal sealed class ApplyQueue(
     {
         var started = Now;
         (CommandResult Result, IReadOnlyList<LeaseChange> LeaseChanges) outcome = (default, []);
-        RunInBackground(isExpensive: true, () => outcome = applier.Run(expensive), isWritten =>
+        RunInBackground(isExpensive: true, () => outcome = largeWrites.Run(expensive), isWritten =>
         {
             if (isWritten)
                 Report(applier.Complete(expensive, outcome.Result, outcome.LeaseChanges), started);

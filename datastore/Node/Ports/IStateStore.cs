@@ -17,10 +17,10 @@ public interface IStateStore : IOrderedStore
     Task FlushAsync();
 
     /// <summary>
-    /// Creates a consistent copy of the store. The copy consists of hard links, so it takes little time and space. Disposing the
-    /// copy deletes it.
+    /// Creates a consistent copy of the store. It takes little time, because the files are hard links, or else are copied in the
+    /// background. Disposing the copy deletes it.
     /// </summary>
-    /// <exception cref="NoSpaceException">The volume is full.</exception>
+    /// <exception cref="NoSpaceException">The volume has no space for the copy.</exception>
     IStateSnapshot TakeSnapshot();
 
     /// <summary>
@@ -38,7 +38,13 @@ public interface IStateStore : IOrderedStore
 }
 
 /// <summary>Thrown when an operation has found no disk space, and can be repeated later.</summary>
-public sealed class NoSpaceException(string message, Exception cause) : IOException(message, cause);
+public sealed class NoSpaceException : IOException
+{
+    private const int NoSpace = 28; // ENOSPC, as in the exceptions of the file system
+
+    public NoSpaceException(string message, Exception? cause = null)
+        : base(message, cause) => HResult = NoSpace;
+}
 
 public interface IStateSnapshot : IDisposable
 {
@@ -48,7 +54,7 @@ public interface IStateSnapshot : IDisposable
     Stream OpenFile(string path);
 
     /// <summary>Verifies the checksums of all blocks, which takes as long as reading the files. Call it before passing them on.</summary>
-    /// <exception cref="IOException">A file is damaged, and so is the store that the snapshot was taken from.</exception>
+    /// <exception cref="IOException">A file could not be copied, or is damaged like the store that it was taken from.</exception>
     Task VerifyAsync();
 }
 

@@ -39,9 +39,11 @@ internal sealed class SnapshotSender(
 
         Take(IsLeading, (snapshot, error) =>
         {
-            // After a lack of space, the consensus core asks again.
-            if (error is not (null or NoSpaceException))
+            // A failed snapshot must not stop the member. The consensus core asks again after a pause.
+            if (error is not null && ports.IsDamage(error))
                 halt.Handle(error);
+            else if (error is not null)
+                ports.Warn($"Cannot take a snapshot for member {message.To}; trying again later. {error.Message}");
             if (!IsLeading())
                 snapshot?.Dispose();
             else if (snapshot is null)
@@ -95,7 +97,7 @@ internal sealed class SnapshotSender(
                 {
                     snapshot = ports.State.TakeSnapshot();
                 }
-                catch (IOException failure)
+                catch (Exception failure)
                 {
                     error = failure;
                 }

@@ -69,6 +69,7 @@ internal static class MemberConfiguration
         VersionCacheBytes = options.Memory.VersionCacheBytes,
         PendingBytesMax = options.Memory.RequestBytes * 3 / 2,
         WriteBytesMax = options.Memory.WriteBytes,
+        GetMemoryForWrite = MemoryLimits.GetTotalForWrite,
         SnapshotBytes = GetLogBytes(options),
         ReserveBytes = Volume.Of(options.DataDirectory).ReserveBytes,
         LogRetentionMs = (long)options.LogRetention.TotalMilliseconds,

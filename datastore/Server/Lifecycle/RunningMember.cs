@@ -132,6 +132,7 @@ internal sealed class RunningMember : IAsyncDisposable
         var ports = new NodePorts(log, store, transport, transport, loop.Wake, loop.RunInBackground, failed)
         {
             SpareLog = log,
+            Warn = loggers.CreateLogger<RunningMember>().NodeWarning,
             PauseCompaction = (work, resume) => member!.Pace.Resume(work, resume),
             SpareLogLost = error => loggers.CreateLogger<RunningMember>().SpareLogLost(error.Message),
             IsDamage = error => DataDamage.IsReportedBy(error) || (error is StoreException && store.Damage.IsFound),

@@ -97,6 +97,9 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// <summary>The basis of the caches. They fill up and stay full, so they must not grow with a machine that others share.</summary>
     private long Cacheable => IsDedicated ? Available : Math.Min(Available, (1L << 30) - ProgramBytes);
 
+    /// <summary>Returns the least memory of a member whose <see cref="WriteBytes"/> cover a write.</summary>
+    public static long GetTotalForWrite(long bytes) => ProgramBytes + (((bytes * 8) + 2) / 3);
+
     /// <summary>Returns the memory for all connections and calls. It grows if more than <see cref="OpenCalls"/> are permitted.</summary>
     public long GetCallerBytes(int callsMax) => (long)Math.Max(callsMax, OpenCalls) * CallBytes * 8 / 5;
 

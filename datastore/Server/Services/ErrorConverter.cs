@@ -2,6 +2,7 @@
 
 using Grpc.Core;
 using Raft.Node;
+using Raft.Node.Ports;
 using Raft.Server.Lifecycle;
 using Raft.Server.Rpc;
 
@@ -61,6 +62,11 @@ internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> lo
         }
 
         logger.CallFailed(method, error);
+        if (error is NoSpaceException)
+        {
+            return new RpcException(new Status(StatusCode.ResourceExhausted, $"raftserver: {error.Message}"));
+        }
+
         return new RpcException(
             new Status(StatusCode.Internal, $"raftserver: {method} failed unexpectedly; see the member's log for details"));
     }

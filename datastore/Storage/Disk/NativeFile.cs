@@ -51,6 +51,9 @@ internal static partial class NativeFile
             : throw new IOException($"statvfs of '{path}' failed: {Marshal.GetLastPInvokeErrorMessage()}.");
     }
 
+    /// <summary>Creates a hard link. Returns false after any error, because file systems without links report various ones.</summary>
+    public static bool TryLink(string existing, string path) => !OperatingSystem.IsWindows() && Link(existing, path) == 0;
+
     /// <summary>Makes the next reads of a file reach the device, as far as the system allows.</summary>
     public static void DropCache(SafeFileHandle file)
     {
@@ -61,6 +64,9 @@ internal static partial class NativeFile
 
     [LibraryImport("libc", EntryPoint = "statvfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int StatVfs(string path, Span<ulong> fields);
+
+    [LibraryImport("libc", EntryPoint = "link", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Link(string existing, string path);
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     private static partial int Advise(SafeFileHandle file, long offset, long length, int advice);

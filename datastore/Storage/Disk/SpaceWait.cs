@@ -11,7 +11,7 @@ public sealed class SpaceWait(Action<string> announce)
 {
     // The errno values ENOSPC, and EDQUOT on Linux.
     private const int NoSpace = 28;
-    private const int QuotaExceeded = 122;
+    internal const int QuotaExceeded = 122;
 
     private const int PauseMs = 200;
     private const int AnnouncementMs = 60_000;
@@ -22,13 +22,22 @@ public sealed class SpaceWait(Action<string> announce)
 
     public bool IsWaiting => Environment.TickCount64 < Volatile.Read(ref _waitsUntil);
 
+    internal bool HasEnded => _hasEnded;
+
     /// <summary>Makes all waits fail, so that the member can stop.</summary>
     public void End() => _hasEnded = true;
 
-    /// <summary>Whether the error is a lack of space. RocksDB reports only the text of an error.</summary>
-    internal bool Covers(IOException error) => !_hasEnded && (error.HResult is NoSpace or QuotaExceeded
+    /// <summary>
+    /// Whether the error is a lack of space that ends when space returns. RocksDB reports only the text of an error. If it names a quota,
+    /// RocksDB has stopped for good, so waiting would be in vain.
+    /// </summary>
+    internal static bool IsLackOfSpace(IOException error) =>
+        error.HResult is NoSpace or QuotaExceeded
         || error.Message.Contains("No space left on device", StringComparison.Ordinal)
-        || error.Message.Contains("Disk quota exceeded", StringComparison.Ordinal));
+        || (error.InnerException is IOException cause && IsLackOfSpace(cause));
+
+    /// <summary>Whether to wait after an error.</summary>
+    internal bool Covers(IOException error) => !_hasEnded && IsLackOfSpace(error);
 
     internal void Pause(IOException error)
     {

@@ -70,7 +70,7 @@ public sealed partial class RocksStore : IStateStore, ISnapshotReceiver
                 (_mayStall, _uncheckedBytes) = (_current.Database.MayStall, 0);
             }
 
-            return _mayStall || _mayRunOut;
+            return _mayStall || _mayRunOut || _current.Database.IsOverQuota;
         }
     }
 
@@ -141,17 +141,14 @@ public sealed partial class RocksStore : IStateStore, ISnapshotReceiver
         {
             throw new DataDirectoryException(
                 DataDirectoryProblem.Corrupt,
-                $"'{disk.Describe(CurrentName)}' is missing, although '{existing}' contains data. Remove the member from the cluster and "
-                + "add it again with an empty data directory. Nothing was changed.");
+                $"'{disk.Describe(CurrentName)}' is missing, although '{existing}' contains data. Nothing was changed.");
         }
 
         var name = isNew ? GetGenerationName(1) : System.Text.Encoding.ASCII.GetString(AtomicFile.Read(disk, CurrentName)).Trim();
         if (ParseGenerationNumber(name) is not { } number || (!isNew && !Directory.Exists(Path.Combine(path, name))))
         {
             throw new DataDirectoryException(
-                DataDirectoryProblem.Corrupt,
-                $"'{disk.Describe(CurrentName)}' refers to '{name}', which does not exist. Remove the member from the cluster and add it "
-                + "again with an empty data directory.");
+                DataDirectoryProblem.Corrupt, $"'{disk.Describe(CurrentName)}' refers to '{name}', which does not exist.");
         }
 
         foreach (var stale in names.Where(other => ParseGenerationNumber(other) is not null && (isNew || other != name)))
@@ -163,6 +160,7 @@ public sealed partial class RocksStore : IStateStore, ISnapshotReceiver
         settings.Budget.Set(options.SpaceWait is null ? long.MaxValue : 0);
         var damage = new StoreDamage(path);
         var current = Generation.Open(Path.Combine(path, name), settings, damage, create: isNew);
+        current.Database.SpaceWait = options.SpaceWait;
         damage.Recheck(current.Database);
         if (isNew)
         {
@@ -221,7 +219,7 @@ public sealed partial class RocksStore : IStateStore, ISnapshotReceiver
                 _options.SpaceWait.Run(_current.Database, static database => database.Flush());
             }
 
-            // RocksDB rejects writes, without applying them, from the failure of a flush until it has repeated that flush by itself.
+            // RocksDB rejects writes, without applying them, from the failure of a flush until that flush has been repeated.
             _options.SpaceWait.Run(this, static store => store._current.Database.Write(store._batch));
             if (isOversized)
             {
@@ -302,10 +300,15 @@ public sealed partial class RocksStore : IStateStore, ISnapshotReceiver
         return isComplete;
     }
 
-    /// <summary>RocksDB rejects all writes after a merge has failed, and only the rejection names the cause.</summary>
+    /// <summary>If a merge has stopped the database, only the rejection of a write names the cause.</summary>
     private StoreException ExplainFailedRewrite(Generation generation)
     {
         var failure = $"Cannot rewrite the store in '{_path}'";
+        if (generation.Database.CompactionError is { } refusal)
+        {
+            return Damage.Report(failure, refusal);
+        }
+
         try
         {
             using var empty = new WriteBatch();
@@ -330,19 +333,19 @@ public sealed partial class RocksStore : IStateStore, ISnapshotReceiver
     {
         var started = Stopwatch.GetTimestamp();
         var path = Path.Combine(_staging, $"out-{Interlocked.Increment(ref _snapshots)}");
-        SaveCheckpoint(path);
+        var snapshot = new CheckpointSnapshot(BeginCheckpoint(path), Damage);
         StorageMetrics.SnapshotSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
-        return new CheckpointSnapshot(path, Damage);
+        return snapshot;
     }
 
-    /// <summary>Creates an independent store with the same data in an empty directory on the same volume, using hard links.</summary>
+    /// <summary>Creates an independent store with the same data in an empty directory on the same volume.</summary>
     /// <remarks>
     /// The copy is the next generation. It can therefore be moved to this store's path while a reader still keeps this database open.
     /// </remarks>
     public void CopyTo(string path)
     {
         var name = GetGenerationName(Interlocked.Increment(ref _number));
-        SaveCheckpoint(Path.Combine(path, name));
+        BeginCheckpoint(Path.Combine(path, name)).Complete(CancellationToken.None);
         SetCurrent(new RealDisk(path), name);
     }
 
@@ -398,7 +401,9 @@ public sealed partial class RocksStore : IStateStore, ISnapshotReceiver
             try
             {
                 new RealDisk(_path).SyncDirectory();
-                return Generation.Open(path, _settings, Damage, create: false);
+                var next = Generation.Open(path, _settings, Damage, create: false);
+                next.Database.SpaceWait = _options.SpaceWait;
+                return next;
             }
             catch
             {
@@ -436,24 +441,15 @@ public sealed partial class RocksStore : IStateStore, ISnapshotReceiver
         return family;
     }
 
-    private void SaveCheckpoint(string path)
+    private Checkpoint BeginCheckpoint(string path)
     {
-        var generation = Acquire();
         try
         {
-            generation.Database.SaveCheckpoint(path);
-        }
-        catch (RocksException error) when (_options.SpaceWait?.Covers(error) == true)
-        {
-            throw new NoSpaceException($"Cannot create a snapshot of the store in '{_path}': {error.Message}", error);
+            return Checkpoint.Begin(Acquire(), path, _options);
         }
         catch (RocksException error)
         {
             throw Damage.Report($"Cannot create a snapshot of the store in '{_path}'", error);
-        }
-        finally
-        {
-            generation.Release();
         }
     }
 

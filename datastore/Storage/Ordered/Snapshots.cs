@@ -7,35 +7,47 @@ using Raft.Storage.Rocks;
 
 namespace Raft.Storage.Ordered;
 
-/// <summary>A snapshot of the store: a RocksDB checkpoint, which consists mostly of hard links to immutable files.</summary>
+/// <summary>A snapshot of the store. Without hard links, its files are copied in the background, and its readers wait for that.</summary>
 internal sealed class CheckpointSnapshot : IStateSnapshot
 {
-    private readonly string _path;
+    private readonly Checkpoint _checkpoint;
     private readonly StoreDamage _damage;
+    private readonly CancellationTokenSource _abandoned = new();
+    private readonly Task _copying = Task.CompletedTask;
     private int _disposed;
 
-    public CheckpointSnapshot(string path, StoreDamage damage)
+    public CheckpointSnapshot(Checkpoint checkpoint, StoreDamage damage)
     {
-        (_path, _damage) = (path, damage);
-        Files =
-        [
-            .. new DirectoryInfo(path).EnumerateFiles().OrderBy(file => file.Name, StringComparer.Ordinal)
-                .Select(file => (file.Name, file.Length)),
-        ];
+        (_checkpoint, _damage) = (checkpoint, damage);
+        Files = [.. checkpoint.Files.OrderBy(file => file.Name, StringComparer.Ordinal).Select(file => (file.Name, file.Bytes))];
+        var abandoned = _abandoned.Token;
+        if (checkpoint.NeedsCopies)
+        {
+            _copying = Task.Factory.StartNew(
+                () => checkpoint.Complete(abandoned), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+        else
+        {
+            checkpoint.Complete(abandoned);
+        }
     }
 
     public IReadOnlyList<(string Path, long LengthBytes)> Files { get; }
 
-    public Stream OpenFile(string path) =>
-        Files.Any(file => file.Path == path)
-            ? new FileStream(Path.Combine(_path, path), FileMode.Open, FileAccess.Read, FileShare.Read, 0, useAsync: true)
+    public Stream OpenFile(string path)
+    {
+        _copying.GetAwaiter().GetResult();
+        return Files.Any(file => file.Path == path)
+            ? new FileStream(Path.Combine(_checkpoint.Path, path), FileMode.Open, FileAccess.Read, FileShare.Read, 0, useAsync: true)
             : throw new FileNotFoundException($"The snapshot does not contain the file '{path}'.");
+    }
 
     public async Task VerifyAsync()
     {
+        await _copying.ConfigureAwait(false);
         try
         {
-            await SnapshotFiles.VerifyAsync(_path).ConfigureAwait(false);
+            await SnapshotFiles.VerifyAsync(_checkpoint.Path).ConfigureAwait(false);
         }
         catch (RocksException error)
         {
@@ -43,11 +55,15 @@ internal sealed class CheckpointSnapshot : IStateSnapshot
         }
     }
 
+    /// <summary>Does not wait for a running copy, because the event loop may be the caller.</summary>
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _disposed, 1) == 0)
         {
-            Directory.Delete(_path, recursive: true);
+            _abandoned.Cancel();
+            _abandoned.Dispose();
+            _ = _copying.ContinueWith(
+                _ => _checkpoint.Delete(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         }
     }
 }

@@ -39,4 +39,10 @@ public sealed record StoreOptions
     /// its view within milliseconds, but a backup can take minutes.
     /// </summary>
     public TimeSpan OldViewTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>Creates a hard link, if the file system can. Tests replace it.</summary>
+    internal Func<string, string, bool> TryLink { get; init; } = NativeFile.TryLink;
+
+    /// <summary>Measures the space for a copy of the store. Tests replace it.</summary>
+    internal Func<string, Volume> MeasureVolume { get; init; } = Volume.Of;
 }

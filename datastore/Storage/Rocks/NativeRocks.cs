@@ -140,14 +140,51 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_get_latest_sequence_number")]
     internal static partial ulong GetLatestSequence(nint database);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_checkpoint_object_create")]
-    internal static partial nint CreateCheckpoint(nint database, ref nint error);
+    // Checkpoints
+    [LibraryImport(Library, EntryPoint = "rocksdb_disable_file_deletions")]
+    internal static partial void DisableFileDeletions(nint database, ref nint error);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_checkpoint_create", StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial void SaveCheckpoint(nint checkpoint, string path, ulong flushAboveLogBytes, ref nint error);
+    [LibraryImport(Library, EntryPoint = "rocksdb_enable_file_deletions")]
+    internal static partial void EnableFileDeletions(nint database, ref nint error);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_checkpoint_object_destroy")]
-    internal static partial void DestroyCheckpoint(nint checkpoint);
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_storage_info_options_create")]
+    internal static partial nint CreateLiveFileOptions();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_get_livefiles_storage_info")]
+    internal static partial nint ListLiveFiles(nint database, nint options, ref nint error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_storage_info_count")]
+    internal static partial nuint CountLiveFiles(nint files);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_storage_info_relative_filename")]
+    internal static partial nint GetLiveFileName(nint files, nuint index);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_storage_info_size")]
+    internal static partial ulong GetLiveFileBytes(nint files, nuint index);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_storage_info_replacement_contents")]
+    internal static partial byte* GetLiveFileContent(nint files, nuint index, out nuint bytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_storage_info_destroy")]
+    internal static partial void DestroyLiveFiles(nint files);
+
+    // Errors of flushes and merges
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_create_copy")]
+    internal static partial nint CopyOptions(nint options);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_eventlistener_create")]
+    internal static partial nint CreateListener(
+        nint state, nint release, nint onFlushBegun, nint onFlushed, nint onMergeBegun, nint onMerged, nint onPartBegun, nint onPartMerged,
+        nint onIngested, nint onError, nint onStallChanged, nint onBufferSealed);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_add_eventlistener")]
+    internal static partial void AddListener(nint options, nint listener);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_status_ptr_get_error")]
+    internal static partial void GetStatusError(nint status, ref nint error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_reset_status")]
+    internal static partial void ResetStatus(nint status);
 
     // Writes
     [LibraryImport(Library, EntryPoint = "rocksdb_write")]

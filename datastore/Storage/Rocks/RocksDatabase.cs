@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Runtime.InteropServices;
+using Raft.Storage.Disk;
 
 namespace Raft.Storage.Rocks;
 
@@ -19,16 +20,33 @@ internal sealed unsafe partial class RocksDatabase : IDisposable
     private static readonly nint BackgroundFlushOptions = CreateFlushOptions(waits: false);
     private static readonly nint CompactOptions = CreateCompactOptions();
     private static readonly nint ReadOptions = NativeRocks.CreateReadOptions();
+    private static readonly nint LiveFileOptions = NativeRocks.CreateLiveFileOptions();
 
     private readonly nint _handle;
+    private readonly FlushRetry _flushRetry;
 
     /// <summary>Keeps a flush from missing a family that is created meanwhile, which would make half of a batch durable.</summary>
     private readonly ReaderWriterLockSlim _familyLock = new();
 
     private volatile nint[] _families;
     private volatile bool _isCreatingFamily;
+    private volatile RocksException? _compactionError;
+    private int _compactions;
 
-    private RocksDatabase(nint handle, nint[] families) => (_handle, _families) = (handle, families);
+    private RocksDatabase(nint handle, nint[] families)
+    {
+        (_handle, _families) = (handle, families);
+        _flushRetry = new(Sum, () => FlushFamilies(BackgroundFlushOptions));
+    }
+
+    /// <summary>If set, flushes and merges that exceed a file system quota are repeated. Otherwise, they stop the database.</summary>
+    public SpaceWait? SpaceWait { get; set; }
+
+    /// <summary>Whether writes are rejected until a flush fits into the file system quota.</summary>
+    public bool IsOverQuota => _flushRetry.IsActive;
+
+    /// <summary>The file system's error during the latest <see cref="TryCompact"/>, or null. It has not stopped the database.</summary>
+    public RocksException? CompactionError => _compactionError;
 
     public nint DefaultFamily => _families[0];
 
@@ -46,13 +64,18 @@ internal sealed unsafe partial class RocksDatabase : IDisposable
         var error = nint.Zero;
         var families = new nint[File.Exists(Path.Combine(path, "CURRENT")) ? CountFamilies(path, options) : 1];
         var familyOptions = stackalloc nint[] { options, valueOptions };
+        var (errors, own) = (new BackgroundErrors(), NativeRocks.CopyOptions(options));
+        errors.Attach(own);
         fixed (nint* handles = families)
         {
             var handle = isReadOnly
-                ? NativeRocks.OpenReadOnly(options, path, families.Length, FamilyNames, familyOptions, handles, 0, ref error)
-                : NativeRocks.Open(options, path, families.Length, FamilyNames, familyOptions, handles, ref error);
+                ? NativeRocks.OpenReadOnly(own, path, families.Length, FamilyNames, familyOptions, handles, 0, ref error)
+                : NativeRocks.Open(own, path, families.Length, FamilyNames, familyOptions, handles, ref error);
+            NativeRocks.DestroyOptions(own);
             RocksException.ThrowIf(error);
-            return new(handle, families);
+            var database = new RocksDatabase(handle, families);
+            errors.Dismisses = database.Survives;
+            return database;
         }
     }
 
@@ -81,7 +104,12 @@ internal sealed unsafe partial class RocksDatabase : IDisposable
     public void Write(WriteBatch batch)
     {
         var error = nint.Zero;
-        NativeRocks.Write(_handle, WriteOptions, batch.Handle, ref error);
+        lock (_flushRetry.Writing)
+        {
+            _flushRetry.ThrowIfActive();
+            NativeRocks.Write(_handle, WriteOptions, batch.Handle, ref error);
+        }
+
         RocksException.ThrowIf(error);
     }
 
@@ -100,6 +128,8 @@ internal sealed unsafe partial class RocksDatabase : IDisposable
         // The C API discards the status of a compaction. This counter reveals a failure, but also counts other merges that were postponed.
         const string Errors = "rocksdb.background-errors";
         var (errors, files) = (GetProperty(Errors), ListFiles(family, first, last));
+        _compactionError = null;
+        Interlocked.Increment(ref _compactions);
         fixed (byte* from = first, until = last)
         {
             // A compaction starts with a flush, so it needs the lock too. It runs again if the creation of the family interrupts it.
@@ -112,6 +142,7 @@ internal sealed unsafe partial class RocksDatabase : IDisposable
             }
         }
 
+        Interlocked.Decrement(ref _compactions);
         return GetProperty(Errors) == errors || !ListFiles(family, first, last).Overlaps(files);
     }
 
@@ -144,18 +175,42 @@ internal sealed unsafe partial class RocksDatabase : IDisposable
         return SpinWait.SpinUntil(() => !HasSnapshotBefore(latest), timeout);
     }
 
-    /// <summary>
-    /// Creates a copy of the database in a new directory. The copy consists mostly of hard links, so it must be on the same volume.
-    /// </summary>
-    /// <exception cref="RocksException">The disk is full or has failed.</exception>
-    public void SaveCheckpoint(string path)
+    /// <summary>Deletes no file until each call has been followed by one of <see cref="ReleaseObsoleteFiles"/>.</summary>
+    public void KeepObsoleteFiles()
     {
         var error = nint.Zero;
-        var checkpoint = NativeRocks.CreateCheckpoint(_handle, ref error);
+        NativeRocks.DisableFileDeletions(_handle, ref error);
         RocksException.ThrowIf(error);
-        NativeRocks.SaveCheckpoint(checkpoint, path, 0, ref error);
-        NativeRocks.DestroyCheckpoint(checkpoint);
+    }
+
+    public void ReleaseObsoleteFiles()
+    {
+        var error = nint.Zero;
+        NativeRocks.EnableFileDeletions(_handle, ref error);
         RocksException.ThrowIf(error);
+    }
+
+    /// <summary>Returns the files that hold all previous writes. Call <see cref="KeepObsoleteFiles"/> first.</summary>
+    /// <exception cref="RocksException">The disk is full or has failed.</exception>
+    public List<LiveFile> FlushAndListFiles()
+    {
+        _flushRetry.ThrowIfActive();
+        var error = nint.Zero;
+        var list = NativeRocks.ListLiveFiles(_handle, LiveFileOptions, ref error);
+        RocksException.ThrowIf(error);
+        var files = new List<LiveFile>();
+        for (nuint i = 0; i < NativeRocks.CountLiveFiles(list); i++)
+        {
+            var name = Marshal.PtrToStringUTF8(NativeRocks.GetLiveFileName(list, i))!;
+            var content = new ReadOnlySpan<byte>(NativeRocks.GetLiveFileContent(list, i, out var bytes), (int)bytes);
+            files.Add(new(name, (long)NativeRocks.GetLiveFileBytes(list, i), content.IsEmpty ? null : content.ToArray()));
+        }
+
+        NativeRocks.DestroyLiveFiles(list);
+
+        // RocksDB's write-ahead log is empty, and a cleanup job may delete it at any time.
+        files.RemoveAll(static file => file.Name.EndsWith(".log", StringComparison.Ordinal));
+        return files;
     }
 
     /// <summary>Returns a numeric property of the database or of a family, or 0 if it does not exist.</summary>
@@ -203,6 +258,7 @@ internal sealed unsafe partial class RocksDatabase : IDisposable
 
     public void Dispose()
     {
+        _flushRetry.Stop();
         Array.ForEach(_families, NativeRocks.DestroyFamily);
         NativeRocks.Close(_handle);
         _familyLock.Dispose();
@@ -240,15 +296,49 @@ internal sealed unsafe partial class RocksDatabase : IDisposable
 
     private void Flush(nint options)
     {
-        var error = nint.Zero;
+        _flushRetry.ThrowIfActive();
         _familyLock.EnterReadLock();
-        fixed (nint* families = _families)
+        try
         {
-            NativeRocks.Flush(_handle, options, families, _families.Length, ref error);
+            FlushFamilies(options);
+        }
+        finally
+        {
+            _familyLock.ExitReadLock();
+        }
+    }
+
+    /// <summary>Needs the family lock, unless writes are rejected, so that a new family stays empty.</summary>
+    private void FlushFamilies(nint options)
+    {
+        var (error, families) = (nint.Zero, _families);
+        fixed (nint* handles = families)
+        {
+            NativeRocks.Flush(_handle, options, handles, families.Length, ref error);
         }
 
-        _familyLock.ExitReadLock();
         RocksException.ThrowIf(error);
+    }
+
+    /// <summary>
+    /// Whether the database continues after a job has failed. A failed flush or merge has changed nothing, and RocksDB repeats an automatic
+    /// merge by itself. That does not hold for an error in the manifest.
+    /// </summary>
+    private bool Survives(BackgroundJob job, RocksException error)
+    {
+        switch (job)
+        {
+            case BackgroundJob.Merge when error.IsRefusal && Volatile.Read(ref _compactions) > 0:
+                _compactionError = error;
+                return true;
+            case BackgroundJob.Merge when error.IsQuotaExceeded && SpaceWait is { HasEnded: false } wait:
+                wait.Pause(error);
+                return true;
+            case BackgroundJob.Flush or BackgroundJob.FlushWithoutLog when error.IsQuotaExceeded && SpaceWait is { } wait:
+                return _flushRetry.TryStart(error, wait);
+            default:
+                return false;
+        }
     }
 
     private bool HasSnapshotBefore(long sequence) =>

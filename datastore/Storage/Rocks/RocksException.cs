@@ -19,14 +19,32 @@ internal sealed class RocksException(string message) : IOException(message)
     /// <summary>Whether files are damaged or missing.</summary>
     public bool IsCorruption => Message.StartsWith("Corruption", StringComparison.Ordinal) && !IsNewerFormat;
 
+    /// <summary>Whether the file system has refused an operation for any reason other than ENOSPC.</summary>
+    public bool IsRefusal =>
+        Message.StartsWith("IO error", StringComparison.Ordinal) && !Message.Contains("No space left", StringComparison.Ordinal);
+
+    /// <summary>Whether the cause is EDQUOT, whose text differs between C libraries.</summary>
+    public bool IsQuotaExceeded => IsRefusal && Message.Contains("quota exceeded", StringComparison.OrdinalIgnoreCase);
+
     /// <summary>Throws an exception if a call has returned an error, and frees the error message.</summary>
     public static void ThrowIf(nint error)
     {
-        if (error != 0)
+        if (From(error) is { } failure)
         {
-            var message = Marshal.PtrToStringUTF8(error) ?? "unknown RocksDB error";
-            NativeRocks.Free(error);
-            throw new RocksException(message);
+            throw failure;
         }
+    }
+
+    /// <summary>Converts and frees an error message. Returns null if there is none.</summary>
+    public static RocksException? From(nint error)
+    {
+        if (error == 0)
+        {
+            return null;
+        }
+
+        var message = Marshal.PtrToStringUTF8(error) ?? "unknown RocksDB error";
+        NativeRocks.Free(error);
+        return new(message);
     }
 }

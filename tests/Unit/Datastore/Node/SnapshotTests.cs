@@ -107,6 +107,23 @@ public sealed class SnapshotTests
         _cluster.AssertSameState();
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_leader_that_cannot_take_a_snapshot_warns_and_tries_again(bool isInputOutputError)
+    {
+        var (log, leader) = (CompactWithoutMember3(), _cluster.Leader);
+        leader.State.SnapshotError = isInputOutputError ? new IOException("Refused.") : new UnauthorizedAccessException("Refused.");
+        _cluster[3].Start(log);
+        _cluster.TickUntil(() => leader.Warnings.Count > 0);
+        Assert.EndsWith("Refused.", leader.Warnings[0], StringComparison.Ordinal);
+        _cluster.Complete(leader.Put("meanwhile", "v"));
+
+        leader.State.SnapshotError = null;
+        _cluster.TickUntil(HasMember3CaughtUp);
+        _cluster.AssertSameState();
+    }
+
     [Fact]
     public void A_backup_does_not_contain_later_writes()
     {

@@ -14,6 +14,15 @@ public sealed class MemoryLimitsTests
     public void Parses_sizes(string text, long bytes) => Assert.Equal(bytes, ByteSize.Parse(text));
 
     [Theory]
+    [InlineData(100_000_000)]
+    [InlineData(744L << 20)]
+    public void Names_the_least_memory_that_allows_a_write(long bytes)
+    {
+        var total = MemoryLimits.GetTotalForWrite(bytes);
+        Assert.Equal((bytes - 1, bytes), (new MemoryLimits(total - 1).WriteBytes, new MemoryLimits(total).WriteBytes));
+    }
+
+    [Theory]
     [InlineData("-1")]
     [InlineData("512")]
     [InlineData("much")]

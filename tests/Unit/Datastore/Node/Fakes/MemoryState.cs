@@ -26,6 +26,12 @@ internal sealed class MemoryState : IStateStore
     /// <summary>Whether all writes fail with <see cref="Damage"/>.</summary>
     public bool IsDamaged { get; set; }
 
+    /// <summary>If set, all writes fail with this error.</summary>
+    public Exception? WriteError { get; set; }
+
+    /// <summary>If set, taking a snapshot fails with this error.</summary>
+    public Exception? SnapshotError { get; set; }
+
     public bool MayStall { get; set; }
 
     public static IOException Damage { get; } = new("A checksum is wrong.");
@@ -43,6 +49,8 @@ internal sealed class MemoryState : IStateStore
             throw new IOException("The disk is broken.");
         if (IsDamaged)
             throw Damage;
+        if (WriteError is not null)
+            throw WriteError;
         Batches++;
         _current.Write(batch);
     }
@@ -72,7 +80,7 @@ internal sealed class MemoryState : IStateStore
         _pausedFlush!.SetResult();
     }
 
-    public IStateSnapshot TakeSnapshot() => new Snapshot(_current.Clone());
+    public IStateSnapshot TakeSnapshot() => SnapshotError is null ? new Snapshot(_current.Clone()) : throw SnapshotError;
 
     public Action SwitchTo(IReceivedSnapshot snapshot)
     {

@@ -32,6 +32,8 @@ internal sealed class TestMember : IPeers, IForwarder
     /// <summary>The error that stopped the node, or null.</summary>
     public Exception? Failure { get; private set; }
 
+    public List<string> Warnings { get; } = [];
+
     /// <summary>Whether the node has reported its removal from the cluster since its last start.</summary>
     public bool HasReportedRemoval { get; private set; }
 
@@ -66,6 +68,7 @@ internal sealed class TestMember : IPeers, IForwarder
                 else
                     CompactionPauses.Enqueue(resume);
             },
+            Warn = Warnings.Add,
             Removed = () => HasReportedRemoval = true,
         },
         log ?? new RecoveredLog(default, EntryId.Zero, []));
@@ -75,7 +78,7 @@ internal sealed class TestMember : IPeers, IForwarder
     public RecoveredLog Crash()
     {
         _node = null;
-        HasReportedRemoval = false;
+        (HasReportedRemoval, Failure) = (false, null);
         State.Crash();
         return Log.Crash();
     }
