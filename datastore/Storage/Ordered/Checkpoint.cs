@@ -29,7 +29,7 @@ internal sealed class Checkpoint
 
     public IReadOnlyList<LiveFile> Files { get; private set; } = [];
 
-    /// <summary>Whether <see cref="Complete"/> has files to copy, and can take long.</summary>
+    /// <summary>Whether <see cref="Complete"/> has files to copy, which is slow.</summary>
     public bool NeedsCopies => _unlinked.Count > 0;
 
     /// <summary>Flushes the database, and starts a checkpoint. The caller must <see cref="Complete"/> it.</summary>
