@@ -16,7 +16,7 @@ internal sealed class BackgroundComparison(StandbyLink link, ILogger logger)
     private const int PositionBytesMax = 256;
 
     private readonly ProgressLog _log = new(logger);
-    private ByteString _next = link.Findings.Report.Comparison is { NextKey: { IsEmpty: false } key } ? key : KeyRange.All.Start;
+    private ByteString _next = link.Findings.Report.Comparison is { NextKey: { IsEmpty: false } key } ? key : KeyInterval.All.Start;
 
     /// <summary>Continues where the previous call, or the previous agent, has ended.</summary>
     public async Task RunAsync(StandbyStatus status, CancellationToken stop)
@@ -24,7 +24,7 @@ internal sealed class BackgroundComparison(StandbyLink link, ILogger logger)
         if (link.Findings.Report.IsCompared)
             return;
 
-        var rest = new RangeRequest { Key = _next, RangeEnd = KeyRange.All.End, Serializable = true };
+        var rest = new RangeRequest { Key = _next, RangeEnd = KeyInterval.All.End, Serializable = true };
         try
         {
             var started = TimeProvider.System.GetTimestamp();
@@ -46,7 +46,7 @@ internal sealed class BackgroundComparison(StandbyLink link, ILogger logger)
     /// <summary>Checks the number of keys. etcd counts them one by one, so this does not belong into the write pause.</summary>
     public async Task CompareCountsAsync(StandbyStatus status, CancellationToken stop)
     {
-        var (first, end) = KeyRange.All;
+        var (first, end) = KeyInterval.All;
         var request = new RangeRequest { Key = first, RangeEnd = end, Serializable = true, CountOnly = true };
         var own = await link.Standby.RangeAsync(request, stop);
         request.Revision = own.Header.Revision;
@@ -63,7 +63,7 @@ internal sealed class BackgroundComparison(StandbyLink link, ILogger logger)
         var request = new RangeRequest
         {
             Key = _next,
-            RangeEnd = own.More ? KeyRange.After(own.Kvs[^1].Key) : KeyRange.All.End,
+            RangeEnd = own.More ? KeyInterval.After(own.Kvs[^1].Key) : KeyInterval.All.End,
             Revision = own.Header.Revision,
             Limit = own.Kvs.Count + 1,
             Serializable = true,

@@ -21,7 +21,7 @@ internal sealed class RevisionFeed : IAsyncDisposable
     public RevisionFeed(SourceCluster source, SourceState state, long from, Findings findings, Spool? spool = null)
     {
         (Queue, _header) = (new(spool), state.Header);
-        _watch = new(source.Members, KeyRange.All, from, ReadHeaderAsync, _ended.Token)
+        _watch = new(source.Members, KeyInterval.All, from, ReadHeaderAsync, _ended.Token)
         {
             AvoidsFragments = state.IsEtcd,
             PartMax = (RequestShape.FewSourceChanges, RevisionQueue.BatchBytes),

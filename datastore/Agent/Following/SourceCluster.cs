@@ -102,7 +102,7 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
     /// <summary>Reads one member.</summary>
     public async Task<SourceState> ReadAsync(CallInvoker member, CancellationToken stop)
     {
-        if (IsEtcd && await KeyRange.All.ReadHeaderAsync(member, Options(stop)) is var known && known.ClusterId == _etcdId)
+        if (IsEtcd && await KeyInterval.All.ReadHeaderAsync(member, Options(stop)) is var known && known.ClusterId == _etcdId)
             return new(known, IsEtcd: true, Own: null);
 
         try
@@ -113,7 +113,7 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
         {
-            var (header, isEtcd) = (await KeyRange.All.ReadHeaderAsync(member, Options(stop)), await IsEtcdAsync(member, stop));
+            var (header, isEtcd) = (await KeyInterval.All.ReadHeaderAsync(member, Options(stop)), await IsEtcdAsync(member, stop));
             _etcdId = isEtcd ? header.ClusterId : 0;
             return new(header, isEtcd, Own: null);
         }
@@ -150,14 +150,14 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
         try
         {
             // etcd would read its whole history for a watch from a revision that it still has.
-            var probe = new RangeRequest { Key = KeyRange.All.Start, Revision = revision, Serializable = true };
+            var probe = new RangeRequest { Key = KeyInterval.All.Start, Revision = revision, Serializable = true };
             await CallAsync((member, options) => new KV.KVClient(member).RangeAsync(probe, options), stop);
             return null;
         }
         catch (RpcException error) when (error.IsCompacted())
         {
             using var watch = new Watch.WatchClient(members).Watch(Options(stop));
-            var create = new WatchCreateRequest { Key = KeyRange.All.Start, StartRevision = revision };
+            var create = new WatchCreateRequest { Key = KeyInterval.All.Start, StartRevision = revision };
             await watch.RequestStream.WriteAsync(new() { CreateRequest = create }, stop);
             var refusal = await watch.ResponseStream.ReadAllAsync(stop).FirstAsync(static response => response.Canceled, stop);
             return refusal.CompactRevision > 0 ? refusal.CompactRevision : null;

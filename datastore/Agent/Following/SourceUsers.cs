@@ -51,7 +51,7 @@ internal sealed class SourceUsers(SourceCluster source)
     {
         try
         {
-            await KeyRange.All.ReadHeaderAsync(member, SourceCluster.Options(stop).WithHeaders(new() { { "token", "none" } }));
+            await KeyInterval.All.ReadHeaderAsync(member, SourceCluster.Options(stop).WithHeaders(new() { { "token", "none" } }));
             return false;
         }
         catch (RpcException error) when (error.IsDenied())

@@ -91,7 +91,7 @@ internal sealed class AuthCopy(ClusterCalls source, ClusterCalls target)
 
         // Some etcd versions use the empty key as the start of the entire keyspace, but RoleGrantPermission rejects an empty key.
         foreach (var permission in wanted.Concat(own).Where(static permission => permission.Key.IsEmpty))
-            permission.Key = KeyRange.All.Start;
+            permission.Key = KeyInterval.All.Start;
         foreach (var permission in wanted.Except(own))
             await target.Auth.RoleGrantPermissionAsync(new() { Name = role, Perm = permission }, target.Options);
         foreach (var (key, end) in own.Select(RangeOf).Except(wanted.Select(RangeOf)).Where(_ => removes))

@@ -25,10 +25,10 @@ internal sealed class ClusterCalls(CallInvoker invoker, CancellationToken cancel
 
     /// <summary>Reads a range in pages.</summary>
     /// <param name="revision">The revision to read, or 0 to read each page at the current revision.</param>
-    public IAsyncEnumerable<RangeResponse> ReadPagesAsync(KeyRange range, long revision = 0) => RangePager.ReadAsync(
+    public IAsyncEnumerable<RangeResponse> ReadPagesAsync(KeyInterval range, long revision = 0) => RangePager.ReadAsync(
         new() { Key = range.Start, RangeEnd = range.End, Revision = revision }, page => Keys.RangeAsync(page, Options).ResponseAsync);
 
     /// <inheritdoc cref="ReadPagesAsync"/>
-    public IAsyncEnumerable<Pair> ReadRangeAsync(KeyRange range, long revision = 0) =>
+    public IAsyncEnumerable<Pair> ReadRangeAsync(KeyInterval range, long revision = 0) =>
         ReadPagesAsync(range, revision).SelectMany(static page => page.Kvs);
 }

@@ -18,16 +18,16 @@ internal sealed class KeyCopy(ClusterCalls source, ClusterCalls target, MirrorWr
 {
     /// <param name="onPair">Called for each key of the source.</param>
     /// <returns>False if a compaction has overtaken the watch.</returns>
-    public async Task<bool> RunAsync(KeyRange range, Action<Pair>? onPair)
+    public async Task<bool> RunAsync(KeyInterval range, Action<Pair>? onPair)
     {
         // The watch must exist before the first page is read, so that it reports every later change.
         if (!await changes.FollowAsync(until: 0))
             return false;
 
-        var start = KeyRange.All.Start;
+        var start = KeyInterval.All.Start;
         await foreach (var page in source.ReadPagesAsync(range))
         {
-            var end = page.More ? KeyRange.After(page.Kvs[^1].Key) : KeyRange.All.End;
+            var end = page.More ? KeyInterval.After(page.Kvs[^1].Key) : KeyInterval.All.End;
             var (pairs, own) = (page.Kvs.ToAsyncEnumerable().Where(IsData), target.ReadRangeAsync(new(start, end)).Where(IsData));
             await foreach (var (wanted, existing) in KeyComparison.AlignAsync(pairs, own))
                 await CopyAsync(wanted, existing, onPair);

@@ -18,7 +18,7 @@ internal sealed class MirrorAttempt(
     private static readonly Retry WatchRetry = new() { Patience = TimeSpan.FromSeconds(5) };
 
     private readonly string _prefix = task.Prefix ?? "";
-    private readonly KeyRange _range = KeyRange.FromPrefix(task.Prefix ?? "");
+    private readonly KeyInterval _range = KeyInterval.FromPrefix(task.Prefix ?? "");
 
     public async Task<MirrorProgress> RunAsync(CancellationToken cancellationToken)
     {

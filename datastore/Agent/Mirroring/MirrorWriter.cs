@@ -65,7 +65,7 @@ internal sealed class MirrorWriter
             return null;
 
         var checkpoint = await createAsync() with { TargetRevision = found.Header.Revision + 1 };
-        var isEmpty = new Compare { Key = KeyRange.All.Start, RangeEnd = KeyRange.All.End, Version = 0 };
+        var isEmpty = new Compare { Key = KeyInterval.All.Start, RangeEnd = KeyInterval.All.End, Version = 0 };
         var created = await target.Keys.TxnAsync(
             new() { Compare = { isEmpty }, Success = { Put(MirrorCheckpoint.Key, checkpoint.Encode()) } }, target.Options);
         return created.Succeeded

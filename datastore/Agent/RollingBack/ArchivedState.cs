@@ -66,7 +66,7 @@ internal sealed class ArchivedState(RestoredState state, IAsyncEnumerator<IReadO
                 : "The cluster's history does not have the target, and the store has no backup of this cluster.");
     }
 
-    public IEnumerable<Pair> ReadPairs(KeyRange range)
+    public IEnumerable<Pair> ReadPairs(KeyInterval range)
     {
         using var view = state.OpenView();
         foreach (var pair in view.Pairs(range.Start, range.End))
@@ -74,7 +74,7 @@ internal sealed class ArchivedState(RestoredState state, IAsyncEnumerator<IReadO
     }
 
     /// <summary>Replays the rest of the archive, and records who has changed the keys under a prefix, and when.</summary>
-    public async Task ReplayLaterChangesAsync(KeyRange range, ScratchTables tables)
+    public async Task ReplayLaterChangesAsync(KeyInterval range, ScratchTables tables)
     {
         do
         {

@@ -23,7 +23,7 @@ internal sealed class LiveCluster(ClusterClient members, RollbackTask task, Canc
 
     public ClusterClient Members => members;
 
-    public KeyRange Range { get; } = KeyRange.FromPrefix(task.Prefix);
+    public KeyInterval Range { get; } = KeyInterval.FromPrefix(task.Prefix);
 
     /// <summary>The connection for reads. It repeats failed calls.</summary>
     public ClusterCalls Reads { get; } = new(members.Intercept(new Repeater()), cancellationToken);

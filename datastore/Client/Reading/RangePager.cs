@@ -34,7 +34,7 @@ public static class RangePager
             if (!page.More)
                 yield break;
 
-            next.Key = KeyRange.After(page.Kvs[^1].Key);
+            next.Key = KeyInterval.After(page.Kvs[^1].Key);
             next.Limit = Math.Clamp(next.Limit * PageBytes / page.CalculateSize(), 1, Math.Min(2 * next.Limit, PageKeysMax));
         }
     }

@@ -19,7 +19,7 @@ namespace Raft.Client.Reading;
 /// A linearizable read through <see cref="ClusterClient.RaceAsync"/>, which selects a working member. It can reject the cluster.
 /// </param>
 public sealed class RevisionWatch(
-    ClusterClient cluster, KeyRange range, long from, Func<CancellationToken, Task<ResponseHeader>> readHeaderAsync, CancellationToken stop)
+    ClusterClient cluster, KeyInterval range, long from, Func<CancellationToken, Task<ResponseHeader>> readHeaderAsync, CancellationToken stop)
     : IAsyncDisposable
 {
     /// <summary>For this many checks, a watch may fail to reach a revision of the cluster.</summary>
@@ -30,7 +30,7 @@ public sealed class RevisionWatch(
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
-    private WatchStream? _stream;
+    private MemberWatch? _stream;
     private Task<ResponseHeader>? _check;
     private bool _needsFragments;
     private volatile bool _isConnected;
@@ -66,7 +66,7 @@ public sealed class RevisionWatch(
     public bool HasResponse => _stream is { Next.IsCompleted: true };
 
     /// <summary>Whether each revision has an event. If so, no progress is requested, which older etcd can report too early.</summary>
-    private bool SeesAllRevisions => range == KeyRange.All && !OnlyDeletions;
+    private bool SeesAllRevisions => range == KeyInterval.All && !OnlyDeletions;
 
     /// <summary>
     /// Returns the next revisions, or nothing after a second without any. A revision without changes reports a new connection, or progress.
@@ -113,7 +113,7 @@ public sealed class RevisionWatch(
         }
     }
 
-    private async Task<WatchStream> OpenAsync()
+    private async Task<MemberWatch> OpenAsync()
     {
         var header = await readHeaderAsync(_ended.Token);
         var (member, asksForFragments) = (cluster.CurrentMember, _needsFragments || !AvoidsFragments);
@@ -143,13 +143,13 @@ public sealed class RevisionWatch(
         return await readHeaderAsync(_ended.Token);
     }
 
-    private void RequestProgress(WatchStream stream)
+    private void RequestProgress(MemberWatch stream)
     {
         if (IsConnected && !SeesAllRevisions)
             stream.RequestProgress();
     }
 
-    private void Supervise(WatchStream stream, long clusterRevision)
+    private void Supervise(MemberWatch stream, long clusterRevision)
     {
         RequestProgress(stream);
         if (IsConnected && Revision >= _goal.Revision)

@@ -160,6 +160,24 @@ internal sealed class Generation
         }
     }
 
+    /// <summary>Returns the table files, the manifest that lists them, and the file that names the manifest.</summary>
+    public IEnumerable<NeededFile> ListNeededFiles()
+    {
+        const string Pointer = "CURRENT";
+        string[] manifest;
+        try
+        {
+            manifest = File.ReadAllLines(System.IO.Path.Combine(Path, Pointer));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            manifest = [];
+        }
+
+        string[] names = [Pointer, .. manifest, .. Database.ListTableFiles()];
+        return names.Select(name => new NeededFile(System.IO.Path.Combine(Path, name)));
+    }
+
     /// <summary>Returns the column family of a key, or null if the family does not exist yet.</summary>
     public nint? FindFamily(ReadOnlySpan<byte> key) =>
         key is [IOrderedStore.ValueKeyspace, ..] ? Database.ValueFamily : Database.DefaultFamily;

@@ -18,7 +18,7 @@ namespace Raft.Storage.Ordered;
 /// A snapshot is installed as the next generation. The CURRENT file is then replaced atomically, so that a crash cannot leave a mixture of
 /// two generations.
 /// </summary>
-public sealed partial class RocksStore : IStateStore, ISnapshotReceiver
+public sealed class RocksStore : IStateStore, ISnapshotReceiver
 {
     private const string CurrentName = "CURRENT";
     private const string GenerationPrefix = "generation-";
@@ -170,6 +170,20 @@ public sealed partial class RocksStore : IStateStore, ISnapshotReceiver
         var store = new RocksStore(path, staging, options, settings, current, number, damage);
         store.ShapeUnlessFitted();
         return store;
+    }
+
+    /// <summary>Returns the files that the next start needs. Thread-safe.</summary>
+    public IEnumerable<NeededFile> ListNeededFiles()
+    {
+        var generation = Acquire();
+        try
+        {
+            return [new(Path.Combine(_path, CurrentName)), .. generation.ListNeededFiles()];
+        }
+        finally
+        {
+            generation.Release();
+        }
     }
 
     public byte[]? Get(ReadOnlySpan<byte> key)

@@ -10,7 +10,7 @@ namespace Raft.Storage.Rocks;
 /// It can have a second column family for large values. That family is created on first use, because software that does
 /// not know it cannot open the database.
 /// </remarks>
-internal sealed unsafe partial class RocksDatabase : IDisposable
+internal sealed unsafe class RocksDatabase : IDisposable
 {
     private static readonly string[] FamilyNames = ["default", "values"];
 
@@ -253,6 +253,19 @@ internal sealed unsafe partial class RocksDatabase : IDisposable
 
     /// <summary>Creates an iterator with an upper bound. Destroy the iterator before disposing of the options.</summary>
     public nint OpenIterator(BoundedReadOptions options) => NativeRocks.CreateIterator(_handle, options.Handle, DefaultFamily);
+
+    /// <summary>Returns the names of the current table files of all families.</summary>
+    public List<string> ListTableFiles()
+    {
+        var (files, names) = (NativeRocks.ListFiles(_handle), new List<string>());
+        for (var i = 0; i < NativeRocks.CountFiles(files); i++)
+        {
+            names.Add(Marshal.PtrToStringUTF8(NativeRocks.GetFileName(files, i))!.TrimStart('/'));
+        }
+
+        NativeRocks.DestroyFileList(files);
+        return names;
+    }
 
     public RocksSnapshot CreateSnapshot() => new(_handle);
 

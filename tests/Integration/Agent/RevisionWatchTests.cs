@@ -25,7 +25,7 @@ public sealed class RevisionWatchTests
         using var cluster = new ClusterClient([new(new(relay.Url))]);
         var direct = server.GetChannel(server.Members[0]).CreateCallInvoker();
         var first = await PutAsync(direct, "app/a");
-        await using var watch = Open(cluster, KeyRange.FromPrefix("app/"), first, onlyDeletions: true);
+        await using var watch = Open(cluster, KeyInterval.FromPrefix("app/"), first, onlyDeletions: true);
         await ReadAsync(watch, first);
 
         foreach (var connection in relay.Connections)
@@ -48,8 +48,8 @@ public sealed class RevisionWatchTests
         var keys = Enumerable.Range(1000, 2000).Select(static number => $"{number}".PadRight(3000, 'k')).ToList();
         foreach (var chunk in keys.Chunk(100))
             await new KV.KVClient(direct).TxnAsync(new() { Success = { chunk.Select(key => new RequestOp { RequestPut = Put(key) }) } });
-        var deleted = await new KV.KVClient(direct).DeleteRangeAsync(new() { Key = KeyRange.All.Start, RangeEnd = KeyRange.All.End });
-        await using var watch = Open(cluster, KeyRange.All, deleted.Header.Revision);
+        var deleted = await new KV.KVClient(direct).DeleteRangeAsync(new() { Key = KeyInterval.All.Start, RangeEnd = KeyInterval.All.End });
+        await using var watch = Open(cluster, KeyInterval.All, deleted.Header.Revision);
 
         while (!(await watch.NextAsync()).Any(static part => part.HasMore))
             Assert.Equal(deleted.Header.Revision - 1, watch.Revision);
@@ -72,14 +72,14 @@ public sealed class RevisionWatchTests
         await using var relay = new TcpRelay(server.Members[0].ClientPort) { BytesPerSecond = 100_000 };
         using var cluster = new ClusterClient([new(new(relay.Url))]);
         var revision = await PutAsync(server.GetChannel(server.Members[0]).CreateCallInvoker(), "large", new('v', 700_000));
-        await using var watch = Open(cluster, KeyRange.All, revision);
+        await using var watch = Open(cluster, KeyInterval.All, revision);
 
         var parts = await ReadAsync(watch, revision);
 
         Assert.Equal(700_000, Assert.Single(parts.SelectMany(static part => part.Changes)).Kv.Value.Length);
     }
 
-    private static RevisionWatch Open(ClusterClient cluster, KeyRange range, long from, bool onlyDeletions = false) => new(
+    private static RevisionWatch Open(ClusterClient cluster, KeyInterval range, long from, bool onlyDeletions = false) => new(
         cluster, range, from,
         stop => cluster.RaceAsync(
             member => range.ReadHeaderAsync(member, new CallOptions(deadline: DateTime.UtcNow.AddSeconds(2), cancellationToken: stop))),

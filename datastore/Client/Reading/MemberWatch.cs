@@ -7,7 +7,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Client.Reading;
 
 /// <summary>One watch on one member. It has its own connection, so that its responses delay no other call.</summary>
-internal sealed class WatchStream : IDisposable
+internal sealed class MemberWatch : IDisposable
 {
     private readonly GrpcChannel _channel;
     private readonly AsyncDuplexStreamingCall<WatchRequest, WatchResponse> _call;
@@ -16,7 +16,7 @@ internal sealed class WatchStream : IDisposable
     private Task _sent;
 
     /// <param name="clusterId">The cluster that the member must belong to. A proxy can lead a new connection elsewhere.</param>
-    public WatchStream(MemberChannel member, int? responseBytesMax, WatchCreateRequest create, ulong clusterId, CancellationToken stop)
+    public MemberWatch(MemberChannel member, int? responseBytesMax, WatchCreateRequest create, ulong clusterId, CancellationToken stop)
     {
         (Member, _create, _clusterId) = (member, create, clusterId);
         _channel = (member with { ResponseBytesMax = responseBytesMax }).Open();

@@ -8,14 +8,14 @@ using Raft.Protocol.Etcd;
 namespace Raft.Client.Reading;
 
 /// <summary>A range of keys, as in a range request.</summary>
-public sealed record KeyRange(ByteString Start, ByteString End)
+public sealed record KeyInterval(ByteString Start, ByteString End)
 {
-    public static KeyRange All { get; } = new(ByteString.CopyFrom(0), ByteString.CopyFrom(0));
+    public static KeyInterval All { get; } = new(ByteString.CopyFrom(0), ByteString.CopyFrom(0));
 
     /// <summary>Returns the first key after the given one.</summary>
     public static ByteString After(ByteString key) => ByteString.CopyFrom([.. key.Span, 0]);
 
-    public static KeyRange FromPrefix(string prefix)
+    public static KeyInterval FromPrefix(string prefix)
     {
         if (prefix.Length == 0)
             return All;
