@@ -5,6 +5,7 @@ using Raft.KeyValue;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Requests;
 using Raft.Node;
+using Raft.Node.Ports;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Storage;
@@ -70,6 +71,17 @@ public sealed class RestoredState : IDisposable
         source.CopyTo(CreateDirectory(directory, DataDirectory.StoreName));
         return OpenAsync(directory, static _ => Task.CompletedTask);
     }
+
+    /// <summary>Builds a store in an empty directory from the files of a RocksDB database, and verifies all their blocks.</summary>
+    /// <exception cref="InvalidDataException">A file is damaged or missing.</exception>
+    internal static Task<RestoredState> FromFilesAsync(string directory, Func<IReceivedSnapshot, Task> writeAsync) =>
+        OpenAsync(directory, async store =>
+        {
+            using var received = store.Begin();
+            await writeAsync(received).ConfigureAwait(false);
+            await received.CompleteAsync(CancellationToken.None).ConfigureAwait(false);
+            store.Install(received);
+        });
 
     /// <summary>Applies consecutive entries up to the target. Ignores entries that have already been applied.</summary>
     /// <returns>Whether the target has been reached, so that no further entries are needed.</returns>
@@ -174,6 +186,20 @@ public sealed class RestoredState : IDisposable
 
         Dispose();
         return revision;
+    }
+
+    /// <summary>Raises the revision, and writes the store as a snapshot in etcd's format.</summary>
+    /// <returns>The revision of the snapshot.</returns>
+    public async Task<long> ExportForEtcdAsync(Stream destination, long revisionBump, CancellationToken cancellationToken)
+    {
+        _machine.Change(transaction => transaction.ResetForRestore(revisionBump));
+        using (var view = _machine.OpenView())
+        {
+            foreach (var chunk in EtcdSnapshotExport.ReadChunks(view, cancellationToken.ThrowIfCancellationRequested))
+                await destination.WriteAsync(chunk.Blob.Memory, cancellationToken).ConfigureAwait(false);
+        }
+
+        return _machine.Revision;
     }
 
     public void Dispose()

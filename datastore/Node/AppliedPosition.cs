@@ -22,4 +22,7 @@ public static class AppliedPosition
             ClockUnixMs = view.ClockUnixMs,
         };
     }
+
+    /// <summary>Returns the voters and learners at the position of a view.</summary>
+    public static Consensus.Configuration GetConfiguration(this StoreView view) => AppliedRecord.Read(view).Configuration;
 }

@@ -7,7 +7,7 @@ using Raft.Server.Options;
 
 namespace Raft.Server.Snapshots;
 
-/// <summary>The <c>snapshot restore</c> and <c>snapshot status</c> commands, with the same names and flags as in etcdutl.</summary>
+/// <summary>The <c>snapshot</c> commands. <c>restore</c> and <c>status</c> have the same names and flags as in etcdutl.</summary>
 internal static class SnapshotCommands
 {
     /// <summary>The word on the command line that selects these commands.</summary>
@@ -28,10 +28,11 @@ internal static class SnapshotCommands
     {
         try
         {
-            var command = new Command(Name, "Inspects and restores files created by 'etcdctl snapshot save'.")
+            var command = new Command(Name, "Inspects and restores files created by 'etcdctl snapshot save', and salvages data.")
             {
                 Restore(environment, output),
                 Status(output),
+                Salvage(output, error),
             };
 
             // RootCommand would mistake ".Server" in the name of the native executable for a file extension.
@@ -58,7 +59,7 @@ internal static class SnapshotCommands
         catch (Exception problem) when (problem is SnapshotException or IOException or UnauthorizedAccessException)
         {
             await error.WriteLineAsync(problem.Message);
-            return CannotRestore;
+            return problem is SnapshotException { Problem: SnapshotProblem.VersionTooNew } ? ExitCodes.DataTooNew : CannotRestore;
         }
     }
 
@@ -129,6 +130,44 @@ internal static class SnapshotCommands
         };
         command.SetAction(async (parsed, _) =>
             await output.WriteLineAsync((await SnapshotStatus.ReadAsync(parsed.GetValue(file)!)).Write(parsed.GetValue(form)!)));
+        return command;
+    }
+
+    private static Command Salvage(TextWriter output, TextWriter error)
+    {
+        var directory = new Argument<string>("data-dir") { Description = "The data directory of a stopped member. It is only read." };
+        var file = new Argument<string?>("file") { Description = "The snapshot file to create.", Arity = ArgumentArity.ZeroOrOne };
+        var dryRun = new Option<bool>("--dry-run") { Description = "Only print what can be salvaged, to compare members. Takes no file." };
+        var bump = new Option<long>("--bump-revision")
+        {
+            Description = "Amount to add to the revision in the file, so that no revision is used twice. Only 0 keeps the history.",
+            DefaultValueFactory = _ => SnapshotSalvage.DefaultBump,
+        };
+        var command = new Command(
+            "salvage",
+            "The last resort if no member can start: turns a data directory into a snapshot, even if its log or identity is damaged or "
+            + "missing. The latest writes may be lost. Requires space for a copy of the store beside the file, or in the temporary "
+            + "directory for a dry run.")
+        {
+            directory, file, dryRun, bump,
+        };
+        command.SetAction((parsed, cancellationToken) =>
+        {
+            var (source, target) = (parsed.GetValue(directory), parsed.GetValue(file));
+            if (string.IsNullOrEmpty(source) || target == "" || parsed.GetValue(dryRun) != target is null)
+            {
+                throw new SettingException("Specify the data directory, and either a file or --dry-run.");
+            }
+
+            if (parsed.GetValue(bump) is < 0 or > SnapshotSalvage.BumpMax)
+            {
+                throw new SettingException($"--bump-revision must be between 0 and {SnapshotSalvage.BumpMax}.");
+            }
+
+            // Signals are handled only after this action has returned its task.
+            var salvage = new SnapshotSalvage(source, target, parsed.GetValue(bump), output, error);
+            return Task.Run(() => salvage.RunAsync(cancellationToken), CancellationToken.None);
+        });
         return command;
     }
 

@@ -14,7 +14,7 @@ internal sealed partial class PortableFileCalls : IFileCalls
     private const int FullSync = 51;
 
     /// <summary>ERROR_SHARING_VIOLATION, or EWOULDBLOCK.</summary>
-    private static int Locked => OperatingSystem.IsWindows() ? unchecked((int)0x80070020) : OperatingSystem.IsLinux() ? 11 : 35;
+    internal static int Locked => OperatingSystem.IsWindows() ? unchecked((int)0x80070020) : OperatingSystem.IsLinux() ? 11 : 35;
 
     /// <summary>On Unix, <see cref="RandomAccess.FlushToDisk"/> does not report a failed sync.</summary>
     public void SyncData(SafeFileHandle file, string path)
