@@ -60,8 +60,9 @@ public static class SalvagedState
         var reached = Apply(log.Uncommitted);
         if (Read(state, static view => view.Standby) is { Serves: false } standby)
         {
-            warn($"This member belongs to a {(standby.IsStandby ? "standby" : "frozen source")}. A restore gives a second writable "
-                + $"cluster beside its {(standby.IsStandby ? "source" : "standby")}. Make sure that clients can write to only one of them.");
+            var (role, other) = standby.IsStandby ? ("standby", "source") : ("frozen source", "standby");
+            warn($"This member belongs to a {role}. A restore gives a second writable cluster beside its {other}. Make sure that clients "
+                + "can write to only one of them.");
         }
 
         if (Read(state, static view => view.IsCorrupt))

@@ -42,7 +42,8 @@ internal sealed class SnapshotSalvage(string directory, string? file, long revis
                 : await WriteAsync(state, Path.Combine(scratch, "snapshot"), file, cancellationToken);
             await output.WriteLineAsync($"{Describe(remains.Identity, summary)}\n{result}");
         }
-        catch (Exception cause) when (cause is SnapshotException or IOException or UnauthorizedAccessException or OperationCanceledException)
+        catch (Exception cause)
+            when (cause is SnapshotException or IOException or UnauthorizedAccessException or OperationCanceledException)
         {
             throw Explain(cause);
         }
