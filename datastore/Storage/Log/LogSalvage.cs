@@ -48,9 +48,13 @@ public sealed class LogSalvage(IDisk disk, EntryId applied, Action<string> warn)
     private List<Segment> FindSegments(Func<LogIdentity, bool> isOwner)
     {
         var names = Try(disk.Describe(""), disk.List) ?? [];
-        if (!names.Any(static name => LogFormat.SegmentNumber(name) is not null))
+        if (names.Max(LogFormat.SegmentNumber) is not { } newest)
         {
             warn($"The log in '{disk.Describe("")}' is missing.");
+        }
+        else if (newest < names.Max(LogFormat.MarkedNumber))
+        {
+            warn($"The last segment of the log in '{disk.Describe("")}' is missing.");
         }
 
         var logs = names.Where(name => LogFormat.SegmentNumber(name) is not null || LogFormat.ParseSpareName(name)?.Last >= applied.Index)

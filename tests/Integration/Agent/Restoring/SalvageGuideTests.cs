@@ -22,14 +22,22 @@ public sealed partial class SalvageGuideTests
     [Theory]
     [InlineData("stopped")]
     [InlineData("killed")]
+    [InlineData("killed after noticing")]
     public async Task With_all_logs_deleted_the_new_cluster_has_the_keys_of_the_reported_revision(string end)
     {
         await using var cluster = await LocalCluster.StartAsync(size: 3);
         var states = await WriteAsync(cluster);
+        if (end == "killed after noticing")
+        {
+            await Until.TrueAsync("the segments are renamed", () => ListLogs("*.log") is []);
+            ListLogs("*.wal").ForEach(File.Delete);
+            await Until.TrueAsync("all report the loss", () => cluster.Members.TrueForAll(
+                static member => member.Process!.Output.Contains("has been removed", StringComparison.Ordinal)));
+        }
+
         foreach (var member in cluster.Members)
-            await (end == "killed" ? member.Process!.KillAsync() : member.Process!.TerminateAsync());
-        foreach (var path in cluster.Members.SelectMany(static member => Directory.GetFiles(Path.Combine(member.DataDirectory, "log"))))
-            File.Delete(path);
+            await (end == "stopped" ? member.Process!.TerminateAsync() : member.Process!.KillAsync());
+        ListLogs("*").ForEach(File.Delete);
 
         var revision = await FollowGuideAsync(cluster);
 
@@ -37,6 +45,9 @@ public sealed partial class SalvageGuideTests
             Assert.Equal(states.Keys.Max(), revision);
         foreach (var member in cluster.Members)
             await AssertRestoredAsync(cluster.GetChannel(member), revision, states[revision]);
+
+        List<string> ListLogs(string pattern) =>
+            [.. cluster.Members.SelectMany(member => Directory.GetFiles(Path.Combine(member.DataDirectory, "log"), pattern))];
     }
 
     [Fact]
