@@ -61,7 +61,7 @@ public static class SalvagedState
         if (Read(state, static view => view.Standby) is { Serves: false } standby)
         {
             var (role, other) = standby.IsStandby ? ("standby", "source") : ("frozen source", "standby");
-            warn($"This member belongs to a {role}. A restore gives a second writable cluster beside its {other}. Make sure that clients "
+            warn($"This member belongs to a {role}. A restore gives a second writable cluster next to its {other}. Make sure that clients "
                 + "can write to only one of them.");
         }
 

@@ -7,7 +7,7 @@ using Raft.Storage.Log;
 namespace Raft.Storage;
 
 /// <summary>
-/// Finds what is left of a stopped member in its data directory. Unlike <see cref="DataDirectory"/>, it needs only the store, and it
+/// Finds the remains of a stopped member in its data directory. Unlike <see cref="DataDirectory"/>, it needs only the store, and it
 /// never writes. While it is open, the member cannot start.
 /// </summary>
 public sealed class DirectoryRemains : IDisposable

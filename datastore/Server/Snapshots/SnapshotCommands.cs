@@ -137,7 +137,7 @@ internal static class SnapshotCommands
     {
         var directory = new Argument<string>("data-dir") { Description = "The data directory of a stopped member. It is only read." };
         var file = new Argument<string?>("file") { Description = "The snapshot file to create.", Arity = ArgumentArity.ZeroOrOne };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Only print what can be salvaged, to compare members. Takes no file." };
+        var dryRun = new Option<bool>("--dry-run") { Description = "Only print the reached state, to compare members. Takes no file." };
         var bump = new Option<long>("--bump-revision")
         {
             Description = "Amount to add to the revision in the file, so that no revision is used twice. Only 0 keeps the history.",
@@ -146,7 +146,7 @@ internal static class SnapshotCommands
         var command = new Command(
             "salvage",
             "The last resort if no member can start: turns a data directory into a snapshot, even if its log or identity is damaged or "
-            + "missing. The latest writes may be lost. Requires space for a copy of the store beside the file, or in the temporary "
+            + "missing. The latest writes may be lost. Requires space for a copy of the store next to the file, or in the temporary "
             + "directory for a dry run.")
         {
             directory, file, dryRun, bump,

@@ -6,7 +6,7 @@ using Raft.Storage.Disk;
 namespace Raft.Storage.Log;
 
 /// <summary>
-/// Reads what is left of a log, including its spare segments. Unlike <see cref="LogRecovery"/>, it skips damage and changes nothing. The
+/// Reads the remains of a log, including its spare segments. Unlike <see cref="LogRecovery"/>, it skips damage and changes nothing. The
 /// result may lack acknowledged entries, so it must never become the log of a member.
 /// </summary>
 /// <param name="applied">The last entry that the store contains.</param>
