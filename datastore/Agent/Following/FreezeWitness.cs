@@ -13,8 +13,8 @@ namespace Raft.Agent.Following;
 /// whether it has accepted writes since. So this knowledge is never stored: another process has to check etcd itself. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A check of the freeze needs a quorum. The watch continues without checks once so many members have closed their connections that no
-/// quorum remains. Silence shows nothing, because the members may be running behind a broken network.
+/// A check of the freeze needs a quorum. The watch continues without checks once half of the members have closed their connections,
+/// which leaves no quorum. Silence shows nothing, because the members may be running behind a broken network.
 /// </remarks>
 internal sealed class FreezeWitness(SourceCluster source) : IDisposable
 {

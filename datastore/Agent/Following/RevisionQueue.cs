@@ -12,7 +12,7 @@ namespace Raft.Agent.Following;
 /// Holds the revisions between the source's watch and the standby, because a watcher that stops reading can be overtaken by a compaction.
 /// It has one writer and one reader.
 /// </summary>
-/// <param name="spool">Holds what exceeds the memory. Without it, the writer waits.</param>
+/// <param name="spool">Holds the revisions that exceed the memory. Without it, the writer waits.</param>
 internal sealed class RevisionQueue(Spool? spool)
 {
     /// <summary>The size of a request, unless a single change is larger. Members accept this much beyond their request limit.</summary>

@@ -122,7 +122,7 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
     public Task<StatusResponse> ReadMemberStatusAsync(CancellationToken stop) =>
         CallAsync(static (member, options) => new Maintenance.MaintenanceClient(member).StatusAsync(new(), options), stop);
 
-    /// <summary>A large snapshot can take long to begin, so silence is a failure only if the member fails a read too.</summary>
+    /// <summary>A large snapshot can be slow to begin, so silence is a failure only if the member fails a read too.</summary>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadSnapshotAsync(
         CallInvoker member, [EnumeratorCancellation] CancellationToken stop)
     {
@@ -178,7 +178,7 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
         ];
     }
 
-    /// <summary>Lets those of the members stand in for the given endpoints that have once answered for the source.</summary>
+    /// <summary>Uses the members that have once answered for the source as substitutes for the given endpoints.</summary>
     public async Task AdoptAsync(IEnumerable<MemberChannel> others, ulong clusterId, CancellationToken stop)
     {
         // A password that the user protects with TLS must not travel without it.

@@ -19,8 +19,8 @@ namespace Raft.Client.Reading;
 /// A linearizable read through <see cref="ClusterClient.RaceAsync"/>, which selects a working member. It can reject the cluster.
 /// </param>
 public sealed class RevisionWatch(
-    ClusterClient cluster, KeyInterval range, long from, Func<CancellationToken, Task<ResponseHeader>> readHeaderAsync, CancellationToken stop)
-    : IAsyncDisposable
+    ClusterClient cluster, KeyInterval range, long from, Func<CancellationToken, Task<ResponseHeader>> readHeaderAsync,
+    CancellationToken stop) : IAsyncDisposable
 {
     /// <summary>For this many checks, a watch may fail to reach a revision of the cluster.</summary>
     private const int PatienceInitial = 5;
@@ -39,7 +39,7 @@ public sealed class RevisionWatch(
     private SourceRevision _part = new();
     private long _partBytes;
 
-    /// <summary>A revision that the cluster has had, and what has happened since.</summary>
+    /// <summary>A revision that the cluster has had, with the number of checks since, and whether events have arrived.</summary>
     private (long Revision, int Checks, bool HasAdvanced) _goal;
     private int _patience = PatienceInitial;
 

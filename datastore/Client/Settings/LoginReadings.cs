@@ -2,7 +2,7 @@
 
 namespace Raft.Client.Settings;
 
-/// <summary>Any character can belong to a password, so only the cluster can tell whether a line end or a quote does.</summary>
+/// <summary>Any character can belong to a password, so only the cluster knows whether a line end or a quote does.</summary>
 internal static class LoginReadings
 {
     /// <summary>Returns the credentials as given, then without line ends, and then also without quotes. Readings can repeat.</summary>

@@ -3,7 +3,7 @@
 namespace Raft.Client.Settings;
 
 /// <summary>The two readings of a variable, or of a word in a flag file.</summary>
-/// <param name="Text">What its author means.</param>
+/// <param name="Text">The intended value.</param>
 /// <param name="Literal">With its quotes, as releases up to 0.5.0 have read it. They may have stored data under that name.</param>
 public sealed record SettingValue(string Text, string Literal)
 {

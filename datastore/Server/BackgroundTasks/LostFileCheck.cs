@@ -24,7 +24,7 @@ internal sealed class LostFileCheck(DataDirectoryFiles files, RocksStore store)
             return;
         }
 
-        // Whoever sees the report may rely on the flush. But a store that cannot be flushed must be reported too.
+        // A user who sees the report may rely on the flush. But a store that cannot be flushed must be reported too.
         await Flush().WaitAsync(2 * Interval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         store.Damage.Record(loss);
         files.KeepLogWritable();

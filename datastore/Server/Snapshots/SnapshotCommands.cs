@@ -3,6 +3,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Raft.Backup;
+using Raft.Client.Settings;
 using Raft.Server.Options;
 
 namespace Raft.Server.Snapshots;
@@ -100,7 +101,7 @@ internal static class SnapshotCommands
             }
 
             var options = Options(setting => settings.TryGetValue(setting.Name, out var option)
-                ? parsed.GetValue(option) ?? environment(Setting.ToVariable(OptionsReader.OwnPrefix, setting.Name))
+                ? parsed.GetValue(option) ?? Variables.Read(environment, Setting.ToVariable(OptionsReader.OwnPrefix, setting.Name))
                 : null);
             var path = parsed.GetValue(file)!;
             var (identity, revision) = await SnapshotRestore.RunAsync(new(options, path, parsed.GetValue(skip), revisionBump));

@@ -141,7 +141,7 @@ public sealed class FollowingTests
         await pair.Standby.Agent.KillAsync();
         Assert.Matches(@"\d+ of 20000 keys have been compared", (await pair.PromoteAsync("--dry-run")).Output);
 
-        // A comparison that began again would report more keys than there are.
+        // A comparison that began again would report more keys than exist.
         await pair.Standby.RestartAgentAsync();
         await pair.WaitAsync("the comparison", static status => status.State.Report switch
         {

@@ -10,7 +10,7 @@ using static Raft.Protocol.V1.StandbyState.Types;
 
 namespace Raft.Agent.Tests.Following;
 
-/// <summary>What happens between the freeze of a source and its release.</summary>
+/// <summary>The time between the freeze of a source and its release.</summary>
 [Trait("Needs", "programs")]
 public sealed class FreezeTests
 {

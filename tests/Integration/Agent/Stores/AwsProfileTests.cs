@@ -11,7 +11,7 @@ using Raft.Processes;
 
 namespace Raft.Agent.Tests.Stores;
 
-/// <summary>The real program finds its credentials. One local server stands for the sign-on portal, the store and a proxy.</summary>
+/// <summary>The real program finds its credentials. One local server acts as the sign-on portal, the store and a proxy.</summary>
 public sealed class AwsProfileTests : IDisposable
 {
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("raft-home-");

@@ -8,7 +8,7 @@ using Raft.Agent.Stores.Transfers;
 using Raft.Agent.Tests.Harness;
 using Raft.Processes;
 
-namespace Raft.Agent.Tests.Stores;
+namespace Raft.Agent.Tests.Commands;
 
 [SupportedOSPlatform("linux")]
 public sealed class SharedVolumeTests : IDisposable
