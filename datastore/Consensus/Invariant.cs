@@ -52,7 +52,7 @@ public static class Invariant
 }
 
 /// <summary>Thrown when an invariant is violated, which indicates a bug or corrupt durable state.</summary>
-public sealed class InvariantViolationException : Exception
+public class InvariantViolationException : Exception
 {
     public InvariantViolationException()
     {

@@ -13,8 +13,6 @@ namespace Raft.Node;
 /// </summary>
 internal static class Recovery
 {
-    private const string Advice = "Remove this member from the cluster and add it again with an empty data directory.";
-
     internal static IReadOnlyList<Case> Cases { get; } =
     [
         new("uninitialized", found => !found.HasState && !found.HasLog, Outcome.Continue,
@@ -40,7 +38,7 @@ internal static class Recovery
             "a crash after a snapshot was installed and before the log was reset"),
     ];
 
-    /// <exception cref="InvariantViolationException">The log and the store are inconsistent with each other.</exception>
+    /// <exception cref="DataLossException">The log and the store are inconsistent with each other.</exception>
     internal static Result Combine(RecoveredLog log, AppliedRecord applied)
     {
         var last = log.Entries.Count > 0 ? log.Entries[^1].Id : log.Base;
@@ -51,8 +49,9 @@ internal static class Recovery
             Outcome.Continue => new Result(
                 new(log.HardState, log.Base, log.Entries, applied.Last.Index, applied.Configuration), MustResetLog: false),
             Outcome.ResetLog => new Result(CreateStateWithoutLog(log.HardState, applied), MustResetLog: true),
-            _ => throw new InvariantViolationException(
-                $"{matching.Name}: {matching.Explanation} (log from {found.Base} to {found.Last}, store at {found.Applied}). {Advice}"),
+            _ => throw new DataLossException(
+                $"The log and the store do not match: {matching.Explanation} (log from {found.Base} to {found.Last}, store at "
+                + $"{found.Applied})."),
         };
     }
 

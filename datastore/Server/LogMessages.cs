@@ -30,8 +30,11 @@ internal static partial class LogMessages
     [LoggerMessage(6, LogLevel.Information, "Ready to stop; no leadership transfer is pending")]
     public static partial void ReadyToStop(this ILogger logger);
 
-    [LoggerMessage(7, LogLevel.Critical, "Stopping the member after an unrecoverable error")]
-    public static partial void Failed(this ILogger logger, Exception error);
+    [LoggerMessage(7, LogLevel.Critical, "Stopping the member after an unrecoverable error: {Error}")]
+    public static partial void Failed(this ILogger logger, string error);
+
+    [LoggerMessage(130, LogLevel.Debug, "The stack trace of the error that stops the member")]
+    public static partial void FailureTrace(this ILogger logger, Exception error);
 
     [LoggerMessage(8, LogLevel.Critical, "Cannot start: {Error}")]
     public static partial void CannotStart(this ILogger logger, string error);
@@ -66,8 +69,8 @@ internal static partial class LogMessages
     public static partial void BackgroundTaskFailed(this ILogger logger, string task, TimeSpan delay, string error);
 
     [LoggerMessage(13, LogLevel.Warning,
-        "This member ({Member}) has been removed from cluster {Cluster:x} (source: {Source}). {Action}. Clear the data directory "
-        + "{Directory} before reusing it for a new member.")]
+        "This member ({Member}) has been removed from cluster {Cluster:x} (source: {Source}). {Action}. It cannot run again with the "
+        + "data directory {Directory}. Keep that directory until you have checked that the other members have a quorum.")]
     public static partial void RemovedFromCluster(
         this ILogger logger, string member, ulong cluster, string source, string action, string directory);
 
@@ -179,7 +182,8 @@ internal static partial class LogMessages
     [LoggerMessage(
         96, LogLevel.Error,
         "The store is damaged: {Cause}. This member serves what it can, and exits once the other members have a quorum without it. Start "
-        + "the members that are down. If there are none, save the readable data with etcdctl get --consistency=s, and restore a backup")]
+        + "the members that are down. If no quorum can return, stop this member and run raft-server snapshot salvage DATA_DIR FILE, as "
+        + "docs/how-to/salvage.md describes, or restore a backup")]
     public static partial void StoreDamaged(this ILogger logger, string cause);
 
     [LoggerMessage(

@@ -30,6 +30,9 @@ internal static class Logging
             .AddFilter("Microsoft.AspNetCore.Server.Kestrel", LogLevel.Error)
             .AddFilter("Grpc", LogLevel.Warning)
 
+            // The host would log its failures with a stack trace. ProcessExit reports them.
+            .AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None)
+
             // Disable this category, because it makes ASP.NET Core allocate an Activity for every request.
             .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None)
 

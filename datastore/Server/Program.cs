@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Net.Sockets;
+using System.Runtime.ExceptionServices;
 using Raft.Server;
 using Raft.Server.Administration;
 using Raft.Server.Connections;
@@ -8,9 +8,7 @@ using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Restoring;
 using Raft.Server.Snapshots;
-using Raft.Server.Tls;
 using Raft.Storage;
-using Raft.Storage.Ordered;
 using Raft.Transport;
 
 if (args is [TenantCommands.Name, ..])
@@ -44,6 +42,9 @@ if (!LogWriter.TryInstall(options.LogOutputs))
     return OptionsReader.BadSettings;
 }
 
+var exit = new ProcessExit(options);
+ExceptionHandling.SetUnhandledExceptionHandler(exit.Abort);
+
 if (options.UsesPortableFiles)
 {
     DataDirectory.UsePortableFiles();
@@ -73,55 +74,57 @@ if (memory.TotalBytes < MemoryLimits.MinimumBytes)
     startLogger.MemoryBelowMinimum(memory.TotalBytes >> 20, MemoryLimits.MinimumBytes >> 20);
 }
 
-WebApplication app;
 try
 {
     ExistingData.Check(options);
-    app = ServerApplication.Build(options, startLogger);
+    await using var app = ServerApplication.Build(options, startLogger);
+    await ServeAsync(app, options, exit);
 }
-catch (Exception error) when (error is CertificateException or CannotStartException or IOException or UnauthorizedAccessException)
+catch (Exception error)
 {
-    startLogger.CannotStart(error.Message);
-    return ExitCodes.CannotStart;
+    exit.Begin(error, hasStarted: exit.Host is not null);
 }
 
-await using var disposing = app;
-var host = app.Services.GetRequiredService<MemberHost>();
-var endpoint = app.Services.GetRequiredService<PeerEndpoint>();
-var stopping = app.Lifetime.ApplicationStopping;
-stopping.Register(() =>
+return exit.Code;
+
+static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessExit exit)
 {
-    // Transfer leadership before the ports close, so that clients find the new leader immediately.
-    if (host.Failure is null && host.Running is { } member)
+    var host = exit.Host = app.Services.GetRequiredService<MemberHost>();
+    host.Failed = error => exit.Begin(error, hasStarted: true);
+    var endpoint = app.Services.GetRequiredService<PeerEndpoint>();
+    var stopping = app.Lifetime.ApplicationStopping;
+    stopping.Register(() =>
     {
-        member.PrepareShutdownAsync(options.ShutdownTimeout / 2).GetAwaiter().GetResult();
+        // Transfer leadership before the ports close, so that clients find the new leader immediately.
+        if (host.Failure is null && host.Running is { } member)
+        {
+            member.PrepareShutdownAsync(options.ShutdownTimeout / 2).GetAwaiter().GetResult();
+        }
+
+        endpoint.Close();
+    });
+
+    try
+    {
+        ListenCheck.Ensure(options);
+        await host.StartAsync(CancellationToken.None);
+        await app.Services.GetRequiredService<ForcedCluster>().RunAtStartAsync();
+        await app.StartAsync();
+        await app.WaitForShutdownAsync();
+
+        // The application stops if one of these fails, but does not throw.
+        var services = app.Services.GetServices<IHostedService>().OfType<BackgroundService>();
+        if (services.Select(service => service.ExecuteTask?.Exception).FirstOrDefault(error => error is not null) is { } failure)
+        {
+            host.Fail(failure);
+        }
     }
-
-    endpoint.Close();
-});
-
-try
-{
-    ListenCheck.Ensure(options);
-    await host.StartAsync(CancellationToken.None);
-    await app.Services.GetRequiredService<ForcedCluster>().RunAtStartAsync();
-
-    await app.RunAsync();
+    catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+    {
+        // The member stopped before the process started listening.
+    }
+    catch (Exception error)
+    {
+        exit.Begin(error, hasStarted: false); // before the disposal, which may fail or block for the same reason
+    }
 }
-catch (Exception error) when (error.GetBaseException() is DllNotFoundException missing)
-{
-    startLogger.CannotStart($"librocksdb must be in the same directory as the program. {missing.Message}");
-    return ExitCodes.CannotStart;
-}
-catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-{
-    // The member stopped before the process started listening.
-}
-catch (Exception error) when (error is CannotStartException or DataDirectoryException or StoreException
-    or Raft.Consensus.InvariantViolationException or Raft.Protocol.NewerDataException or IOException or SocketException)
-{
-    startLogger.CannotStart(error.Message);
-    return ExitCodes.Of(error, otherwise: ExitCodes.CannotStart);
-}
-
-return host.Failure is { } failure ? ExitCodes.Of(failure, otherwise: ExitCodes.Failed) : 0;

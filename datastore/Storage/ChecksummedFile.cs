@@ -37,9 +37,7 @@ internal static class ChecksummedFile
             || checksum != $"{ChecksumPrefix}{Crc32C.Compute(content.AsSpan(0, end)):x8}")
         {
             throw new DataDirectoryException(
-                DataDirectoryProblem.Corrupt,
-                $"'{path}' is damaged: its checksum is wrong. Restore the file from a copy, or remove the member from the cluster and "
-                + "add it again with an empty data directory. Nothing was changed.");
+                DataDirectoryProblem.Corrupt, $"'{path}' is damaged: its checksum is wrong. Nothing was changed.");
         }
 
         try

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Storage.Log;
+using Raft.Storage.Ordered;
 using Raft.Storage.Rocks;
 
 namespace Raft.Storage;
@@ -16,6 +17,7 @@ public static class DataDamage
     {
         DataDirectoryException { Problem: DataDirectoryProblem.Corrupt } => true,
         CorruptLogException => true,
+        StoreException { IsIncomplete: true } => true,
         RocksException { IsCorruption: true } => true,
         _ => error.InnerException is { } cause && IsReportedBy(cause),
     };

@@ -17,7 +17,7 @@ namespace Raft.Storage;
 /// identity      the identity of the member, and the cluster version
 /// peers         the peers' data directory IDs
 /// revision-ages how old some revisions are, with periodic compaction
-/// log/          the write-ahead log
+/// log/          the write-ahead log; with the file INCOMPLETE if it is known to have lost entries
 /// store/        the RocksDB database
 /// forced        exists while --force-new-cluster has acted and is still set
 /// fixtures/     self-signed certificates, if any
@@ -49,6 +49,7 @@ public sealed class DataDirectory : IDisposable
     internal const string InitializingName = "initializing";
     internal const string LogName = "log";
     private const string LockName = "lock";
+    private const string LostEntriesName = "INCOMPLETE";
 
     private const UnixFileMode Others = (UnixFileMode)0b000_111_111;
 
@@ -142,10 +143,7 @@ public sealed class DataDirectory : IDisposable
         catch (Exception error) when (error is UnauthorizedAccessException or IOException and not DataDirectoryException)
         {
             throw new DataDirectoryException(
-                DataDirectoryProblem.Inaccessible,
-                $"Cannot open the data directory '{path}': {error.Message} It must be a directory that the user {Environment.UserName} can "
-                + "read and write, including its contents. After a restore by another user, change their owner with chown -R.",
-                error);
+                DataDirectoryProblem.Inaccessible, $"Cannot open the data directory '{path}': {error.Message}", error);
         }
     }
 
@@ -238,8 +236,29 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Opens the log of an initialized directory.</summary>
     /// <exception cref="CorruptLogException">The log is damaged. No files were modified.</exception>
     /// <exception cref="ForeignLogException">The log belongs to another member. No files were modified.</exception>
-    public (WriteAheadLog Log, RecoveredLog Recovered) OpenLog(LogOptions options) =>
-        WriteAheadLog.Open(new RealDisk(PathOf(LogName)), options, LogIdentityOf(RequireIdentity()));
+    /// <exception cref="DataDirectoryException">The log is known to have lost entries.</exception>
+    public (WriteAheadLog Log, RecoveredLog Recovered) OpenLog(LogOptions options)
+    {
+        var disk = new RealDisk(PathOf(LogName));
+        return disk.List().Contains(LostEntriesName)
+            ? throw new DataDirectoryException(
+                DataDirectoryProblem.Corrupt,
+                $"An earlier start has recorded in '{disk.Describe(LostEntriesName)}' that the log has lost acknowledged entries.")
+            : WriteAheadLog.Open(disk, options, LogIdentityOf(RequireIdentity()));
+    }
+
+    /// <summary>Keeps the log from being opened again, because its member must not vote without the entries that it has lost.</summary>
+    public void RecordLostEntries(string finding)
+    {
+        try
+        {
+            AtomicFile.Write(new RealDisk(PathOf(LogName)), LostEntriesName, System.Text.Encoding.UTF8.GetBytes(finding + "\n"));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The member stops anyway, and the loss is the more important error.
+        }
+    }
 
     /// <summary>Opens the store of an initialized directory.</summary>
     /// <exception cref="StoreException">The store is damaged or cannot be opened.</exception>
@@ -252,6 +271,11 @@ public sealed class DataDirectory : IDisposable
 
     /// <summary>Releases the lock. Close the log and the store first.</summary>
     public void Dispose() => _lock.Dispose();
+
+    /// <summary>Whether the member needs the entry with this name, if it exists.</summary>
+    internal static bool IsOwnEntry(string name) => name.Replace(AtomicFile.TemporarySuffix, "", StringComparison.Ordinal)
+        is LockName or IdentityFile.Name or PeersFile.Name or LogName or StoreName or StagingName or CertificatesName or ForcedName
+        or InitializingName or DirectoryReplacement.Name;
 
     private void ReadIdentity()
     {
@@ -266,9 +290,7 @@ public sealed class DataDirectory : IDisposable
                 {
                     throw new DataDirectoryException(
                         DataDirectoryProblem.Corrupt,
-                        $"'{PathOf(name)}' is missing, although the member is initialized. Without its data, the member could vote twice "
-                        + "or lose acknowledged entries: remove it from the cluster and add it again with an empty data directory. Nothing "
-                        + "was changed.");
+                        $"'{PathOf(name)}' is missing, although the member is initialized. Nothing was changed.");
                 }
             }
 
@@ -277,10 +299,11 @@ public sealed class DataDirectory : IDisposable
 
         if (!names.Contains(InitializingName) && names.Where(Remains.Contains).Order().FirstOrDefault() is { } first)
         {
+            // One of these names may be a coincidence, but together they are a member's.
             throw new DataDirectoryException(
-                DataDirectoryProblem.UnknownContent,
-                $"The data directory '{Path}' has no identity file, but contains '{first}', which may be the data of a member. Set "
-                + "--data-dir to another directory, or move the entry away. Nothing was changed.");
+                names.Contains(LogName) && names.Contains(StoreName) ? DataDirectoryProblem.Corrupt : DataDirectoryProblem.UnknownContent,
+                $"The data directory '{Path}' has no identity file, but contains '{first}', which may be the data of a member. Nothing "
+                + "was changed.");
         }
     }
 

@@ -19,7 +19,7 @@ public enum DataDirectoryProblem
 }
 
 /// <summary>Thrown when the data directory cannot be used. No files were modified.</summary>
-/// <param name="message">Describes the problem and how to fix it.</param>
+/// <param name="message">Describes the problem.</param>
 /// <param name="cause">The underlying error.</param>
 public sealed class DataDirectoryException(DataDirectoryProblem problem, string message, Exception? cause = null)
     : IOException(message, cause)

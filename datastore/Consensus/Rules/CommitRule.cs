@@ -40,10 +40,12 @@ internal static class CommitRule
             // The leader never sends a commit index beyond the entries that this member has acknowledged, so the local log must have lost
             // entries. A voter must stop, because those entries may have been committed based on its acknowledgement. A learner can receive
             // them again.
-            Invariant.Holds(
-                !raft.Configuration.Voters.Contains(raft.Id),
-                $"the log has lost acknowledged entries: it ends at {raft.Log.Last}, but entries up to {index} were acknowledged");
-            return;
+            if (!raft.Configuration.Voters.Contains(raft.Id))
+                return;
+            throw new DataLossException(
+                $"The log has lost acknowledged entries: it ends at {raft.Log.Last}, but entries up to {index} were acknowledged. The data "
+                + "directory is an older copy, or the end of the log was removed.")
+            { IsOnlyKnownToLeader = true };
         }
 
         if (index > raft.CommitIndex)

@@ -94,6 +94,5 @@ internal readonly record struct StoreState(
         }
         : throw new InvalidDataException(
             $"Unsupported data format: expected version {LatestFormat} with {EncodedLength} bytes, got version "
-            + $"{(record.IsEmpty ? 0 : record[0])} with {record.Length} bytes. Start the software version that wrote the data, or remove "
-            + "the member from the cluster and add it again with an empty data directory.");
+            + $"{(record.IsEmpty ? 0 : record[0])} with {record.Length} bytes. Start the software version that wrote the data.");
 }

@@ -78,10 +78,9 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
         if (!CorruptionVerdict.CanServe(comparisons))
         {
             throw new CannotStartException(
-                $"The data on this member ({new MemberId(self)}) differs from that of other members and may be corrupt: {differences}. If "
-                + "the other members agree with each other, remove this member (etcdctl member remove), delete its data directory and add "
-                + "it again; it then copies the data from the leader. Otherwise, first determine which member is correct (etcdctl endpoint "
-                + "hashkv --cluster). --initial-corrupt-check=false starts the member without this check.")
+                $"The data on this member ({new MemberId(self)}) differs from that of other members and may be corrupt: {differences}. "
+                + "`etcdctl endpoint hashkv --cluster` shows which members agree; replace only those that differ from the majority. "
+                + "--initial-corrupt-check=false starts the member without this check.")
             {
                 // Report the data as damaged only if a majority agrees on a different hash. Otherwise, this member's data may be correct.
                 IsDataDamaged = CorruptionVerdict.FindCorruptMembers(self, comparisons).Contains(self),

@@ -62,7 +62,8 @@ internal static class BootstrapCheck
         {
             throw new CannotStartException(
                 $"Member {self.ID:x} {problem}, but its data directory '{options.DataDirectory}' is empty. Without its data, "
-                + "it could cause the loss of committed entries. Remove it from the cluster and add it again.");
+                + "it could cause the loss of committed entries.")
+            { IsWrongDirectory = true, MemberId = self.ID };
         }
 
         // Together with the silent members, this one could have formed a quorum of which no other has heard.

@@ -12,7 +12,9 @@ internal static class ExistingData
     public static void Check(ServerOptions options)
     {
         var directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.DataDirectory));
-        if (DataDirectory.IsInitialized(directory))
+
+        // A directory that this process may not enter seems to be empty. Opening it reports the real cause.
+        if (DataDirectory.IsInitialized(directory) || DeniedFile.Find(directory)?.Path == directory)
             return;
         if (options.FormerDataDirectory is { } former && DataDirectory.IsInitialized(former))
         {
@@ -51,12 +53,8 @@ internal static class ExistingData
         ];
         return new CannotStartException(
             $"'{source}' contains data of etcd, which must be converted. Nothing was changed. If etcd had one member and was stopped "
-            + $"normally, run `{string.Join(' ', restore.Select(Quote))}`, and start again with the data directory '{target}'. Otherwise, "
-            + "that file can lack acknowledged writes: start etcd, stop its clients, run `etcdctl snapshot save etcd.db`, stop etcd, and "
-            + "restore the same etcd.db on each member instead.");
+            + $"normally, run `{string.Join(' ', restore.Select(ShellWord.Quote))}`, and start again with the data directory '{target}'. "
+            + "Otherwise, that file can lack acknowledged writes: start etcd, stop its clients, run `etcdctl snapshot save etcd.db`, stop "
+            + "etcd, and restore the same etcd.db on each member instead.");
     }
-
-    private static string Quote(string word) => word.All(each => char.IsAsciiLetterOrDigit(each) || "-_./:=,".Contains(each))
-        ? word
-        : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 }

@@ -47,6 +47,9 @@ internal sealed class MemberHost(
     /// <summary>The error that stopped the member, or null. If set, the process exits with a non-zero code.</summary>
     public Exception? Failure { get; private set; }
 
+    /// <summary>Called with each error that stops the member, before the application stops.</summary>
+    public Action<Exception>? Failed { get; set; }
+
     /// <summary>The member, if it has an identity and has not been removed from the cluster.</summary>
     public RunningMember? Running => Volatile.Read(ref _running);
 
@@ -180,6 +183,19 @@ internal sealed class MemberHost(
         }
     }
 
+    /// <summary>Stops the application after an error from which the member cannot recover.</summary>
+    public void Fail(Exception error)
+    {
+        Failure ??= error;
+        if (error is DataLossException { IsOnlyKnownToLeader: true })
+        {
+            _directory!.RecordLostEntries(error.Message);
+        }
+
+        Failed?.Invoke(error);
+        lifetime.StopApplication();
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
@@ -255,7 +271,8 @@ internal sealed class MemberHost(
         {
             throw new CannotStartException(
                 $"The data directory '{options.DataDirectory}' belongs to cluster {Identity!.ClusterId:x}, which is listed in "
-                + "--fenced-cluster-ids. Add the member to the recovered cluster with an empty data directory.");
+                + "--fenced-cluster-ids, so a recovered cluster has replaced it.")
+            { IsWrongDirectory = true };
         }
 
         _logger.Fenced(options.DataDirectory, Identity!.ClusterId);
@@ -283,21 +300,6 @@ internal sealed class MemberHost(
         {
             lifetime.StopApplication();
         }
-    }
-
-    private void Fail(Exception error)
-    {
-        Failure = error;
-        if (error is CannotStartException or Protocol.NewerDataException)
-        {
-            _logger.CannotStart(error.Message);
-        }
-        else
-        {
-            _logger.Failed(error);
-        }
-
-        lifetime.StopApplication();
     }
 
     private PeerOptions CreatePeerOptions() => new()

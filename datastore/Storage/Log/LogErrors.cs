@@ -11,8 +11,7 @@ namespace Raft.Storage.Log;
 /// <param name="finding">Description of the damage, in complete sentences.</param>
 public sealed class CorruptLogException(string file, long offset, string finding) : IOException(
     $"The write-ahead log is corrupt at byte {offset} of '{file}': {finding} Acknowledged entries may be lost, so this member must not "
-    + "continue with this log. Nothing was changed. Copy the data directory for analysis, check the disk, remove the member from the "
-    + "cluster, and add it again with an empty data directory.")
+    + "continue with this log. Nothing was changed.")
 {
     /// <summary>Path of the damaged file.</summary>
     public string File { get; } = file;
@@ -31,4 +30,4 @@ public sealed class ForeignLogException(string message) : IOException(message);
 /// </summary>
 /// <param name="cause">The underlying error.</param>
 public sealed class LogFailedException(Exception cause) : IOException(
-    $"The write-ahead log failed and accepts no more writes: {cause.Message} Check the disk, then restart the member.", cause);
+    $"The write-ahead log failed and accepts no more writes: {cause.Message}", cause);

@@ -57,10 +57,12 @@ internal sealed class Generation
         }
         catch (RocksException error)
         {
-            throw new StoreException(
-                $"Cannot open the store in '{path}': {error.Message} Check the disk. If the files are damaged, remove the member from the "
-                + "cluster and add it again with an empty data directory.",
-                error);
+            // RocksDB calls a missing table file corruption, but not a missing CURRENT or MANIFEST.
+            throw new StoreException($"Cannot open the store in '{path}': {error.Message}", error)
+            {
+                IsIncomplete = !create && (error.Message.Contains("does not exist", StringComparison.Ordinal)
+                    || error.Message.Contains("No such file", StringComparison.Ordinal)),
+            };
         }
     }
 

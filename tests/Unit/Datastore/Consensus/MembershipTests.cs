@@ -214,7 +214,7 @@ public class MembershipTests
         Assert.Empty(cluster[3].DurableLog);
         Assert.Equal(new LogIndex(2), cluster[1].Status.Progress[ModuleCluster.Id(3)].Match);
 
-        Assert.Throws<InvariantViolationException>(() => cluster.Tick(3));
+        Assert.Throws<DataLossException>(() => cluster.Tick(3));
     }
 
     [Fact]
@@ -226,6 +226,6 @@ public class MembershipTests
 
         cluster[3].RestartWith(new HardState(new Term(1), ModuleCluster.Id(1), LogIndex.Zero));
 
-        Assert.Throws<InvariantViolationException>(() => cluster.Tick(3));
+        Assert.Throws<DataLossException>(() => cluster.Tick(3));
     }
 }

@@ -82,7 +82,7 @@ public sealed class HistoryTests
             batch.Put(KeyLayout.State, record);
             store.Disk.Write(batch);
             var error = Assert.Throws<InvalidDataException>(() => new KeyValueStore(store.Disk));
-            Assert.Contains("empty data directory", error.Message, StringComparison.Ordinal);
+            Assert.Contains("Unsupported data format", error.Message, StringComparison.Ordinal);
         }
     }
 

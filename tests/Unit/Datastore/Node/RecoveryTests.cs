@@ -47,13 +47,12 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void The_error_for_a_store_older_than_the_log_states_the_cause_and_the_remedy()
+    public void The_error_for_a_store_older_than_the_log_states_the_cause()
     {
         var log = Log(Id(1, 3), [1]);
-        var error = Assert.Throws<InvariantViolationException>(
+        var error = Assert.Throws<DataLossException>(
             () => Recovery.Combine(log, new AppliedRecord(Id(1, 2), new Configuration([new MemberId(1)], []))));
         Assert.Contains("older copy", error.Message, StringComparison.Ordinal);
-        Assert.Contains("add it again", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Runtime.InteropServices;
+using Raft.Server.Options;
+
+namespace Raft.Server.Lifecycle;
+
+/// <summary>Logs the failure that ends the process, and provides its exit code. Thread-safe.</summary>
+internal sealed class ProcessExit(ServerOptions options)
+{
+    private static readonly TimeSpan StopMargin = TimeSpan.FromSeconds(10);
+
+    private readonly Lock _reporting = new();
+
+    /// <summary>The member, once it exists.</summary>
+    public MemberHost? Host { get; set; }
+
+    /// <summary>The code of the first failure, or 0.</summary>
+    public int Code { get; private set; }
+
+    /// <summary>
+    /// Logs a failure, unless it only follows from an earlier one, and limits the time that the process has left to stop.
+    /// </summary>
+    /// <param name="hasStarted">Whether the member was running.</param>
+    public void Begin(Exception error, bool hasStarted)
+    {
+        lock (_reporting)
+        {
+            if (Code != 0)
+            {
+                return;
+            }
+
+            Code = ExitCodes.CannotStart; // remains if there is no memory for the diagnosis
+            var diagnosis = Diagnosis.Of(error, options, Host?.Identity?.MemberId, hasStarted);
+            Code = diagnosis.ExitCode;
+
+            // Only disposing a factory waits for its messages, and the other factories may never be disposed.
+            using var loggers = LoggerFactory.Create(logging => Logging.Configure(logging, options));
+            var logger = loggers.CreateLogger("Raft.Server");
+            logger.FailureTrace(error);
+            if (hasStarted)
+            {
+                logger.Failed(diagnosis.Message);
+            }
+            else
+            {
+                logger.CannotStart(diagnosis.Message);
+            }
+
+            new Thread(EndIfStuck) { IsBackground = true, Name = "exit" }.Start();
+        }
+    }
+
+    /// <summary>Ends the process after an exception that nothing has caught. An orderly stop could wait for the failed thread.</summary>
+    public bool Abort(Exception error)
+    {
+        try
+        {
+            Begin(error, hasStarted: Host?.Running is not null);
+        }
+        finally
+        {
+            End();
+        }
+
+        return true;
+    }
+
+    [DllImport("libc", EntryPoint = "_exit")]
+    private static extern void ExitAtOnce(int code);
+
+    /// <summary>A failed disk can block any thread, including all of the thread pool, and with them an orderly stop.</summary>
+    private void EndIfStuck()
+    {
+        Thread.Sleep(options.ShutdownTimeout + StopMargin);
+        End();
+    }
+
+    /// <summary>Like a crash, which the data survives. A normal exit would destroy RocksDB's statics under its running threads.</summary>
+    private void End()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            Environment.Exit(Code);
+        }
+
+        ExitAtOnce(Code);
+    }
+}
