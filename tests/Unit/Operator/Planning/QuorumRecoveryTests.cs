@@ -62,6 +62,23 @@ public sealed class QuorumRecoveryTests
         Assert.Contains("ClusterReformed", Changes);
     }
 
+    /// <summary>The same accident can hit several members. Their volumes are then all that a salvage can use.</summary>
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(1, 2)]
+    [InlineData(0, 1, 2)]
+    public void Keeps_all_volumes_if_a_majority_reports_damage_at_once(params int[] ordinals)
+    {
+        _simulation.ChangeSpec(spec => spec.Recovery.KeepLostVolumes = false);
+        var claims = _simulation.Kubernetes.Claims.Values.ToList();
+
+        _simulation.Inject(VolumeFault.DataDamaged, ordinals);
+        _simulation.Run(900);
+
+        Assert.Empty(Changes.Except(["RecoveryProposed"]));
+        Assert.Equal(claims, _simulation.Kubernetes.Claims.Values.Where(claim => !claim.Terminating));
+    }
+
     [Fact]
     public void Reports_the_quorum_as_lost_if_a_recovery_is_proposed_early()
     {
