@@ -70,8 +70,9 @@ public sealed class FileFaultTests : IAsyncDisposable
 
     private static async Task InjectAsync(string path, Fault fault, Random random)
     {
-        // A segment ends with unused space.
-        var used = File.Exists(path) ? (await File.ReadAllBytesAsync(path)).AsSpan().LastIndexOfAnyExcept((byte)0) + 1 : 0;
+        // A segment ends with unused space. A lock file is empty, and .NET cannot open it while it is locked.
+        var content = new FileInfo(path) is { Exists: true, Length: > 0 } ? await File.ReadAllBytesAsync(path) : [];
+        var used = content.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
         await RepairedCluster.RunAsync(fault switch
         {
             Fault.Remove => $"rm -r '{path}'",
