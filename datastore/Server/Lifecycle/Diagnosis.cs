@@ -43,8 +43,8 @@ internal sealed record Diagnosis(int ExitCode, string Cause, string Remedy)
             IOException or UnauthorizedAccessException or DataLossException or CertificateException
                 when DeniedFile.Find(options.DataDirectory) is { } denied => Obstacle(remedies.GrantAccess(denied)),
             CertificateException => Obstacle(""),
-            _ when IsDenied(error) => Obstacle(remedies.CheckAccess),
-            DataDirectoryException { Problem: DataDirectoryProblem.Inaccessible } => Obstacle(remedies.CheckDirectory),
+            _ when IsDenied(error) => Obstacle(Remedies.CheckAccess),
+            DataDirectoryException { Problem: DataDirectoryProblem.Inaccessible } => Obstacle(Remedies.CheckDirectory),
             DataDirectoryException { Problem: DataDirectoryProblem.UnknownContent } => Obstacle(remedies.FindDirectory),
             _ when error is DataLossException || DataDamage.IsReportedBy(error) => Damage(remedies.Replace),
             _ when root is SocketException => Obstacle(Remedies.CheckAddresses),

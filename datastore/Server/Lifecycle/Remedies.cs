@@ -33,11 +33,12 @@ internal sealed class Remedies(ServerOptions options, ulong? memberId)
 
     private readonly string _directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.DataDirectory));
 
-    public string CheckAccess =>
+    public static string CheckAccess =>
         $"{Keep} Let the user {DeniedFile.CurrentUser} read and write that path, and pass through the directories above it. Check also "
         + "for immutable files and security policies.";
 
-    public string CheckDirectory => $"Check --data-dir and its disk. It must be a directory that the user {DeniedFile.CurrentUser} owns.";
+    public static string CheckDirectory =>
+        $"Check --data-dir and its disk. It must be a directory that the user {DeniedFile.CurrentUser} owns.";
 
     public string CheckDisk =>
         $"{Keep} Check the disk, and start the member again. If the error remains, the member needs a replacement. {Replacement}";

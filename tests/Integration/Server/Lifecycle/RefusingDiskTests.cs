@@ -42,20 +42,20 @@ public sealed class RefusingDiskTests : IDisposable
         var member = cluster.Members[0];
         await ExceedQuotaAsync(member, new BulkClient(cluster.GetChannel(member)));
 
-        Assert.Contains(await member.Process!.TerminateAsync(), (int[])[0, 70]);
+        Assert.Contains(await member.Process!.TerminateAsync(), (int[])[0, 65]);
     }
 
     [Theory]
-    [InlineData("MANIFEST", RefusingDisk.QuotaExceeded, "quota exceeded")]
-    [InlineData(".sst", RefusingDisk.InputOutputError, "Input/output error")]
-    public async Task A_member_exits_with_the_cause_if_its_store_cannot_resume(string file, int error, string cause)
+    [InlineData("MANIFEST", RefusingDisk.QuotaExceeded, "quota exceeded", 65)]
+    [InlineData(".sst", RefusingDisk.InputOutputError, "Input/output error", 70)]
+    public async Task A_member_exits_with_the_cause_if_its_store_cannot_resume(string file, int error, string cause, int code)
     {
         await using var cluster = await _disk.StartAsync(FlushesOften);
         var member = cluster.Members[0];
         _disk.Refuse(file, error);
         await PutUntilAsync(new BulkClient(cluster.GetChannel(member)), () => !member.IsRunning);
 
-        Assert.Equal(70, await member.Process!.WaitForExitAsync());
+        Assert.Equal(code, await member.Process!.WaitForExitAsync());
         Assert.Contains(cause, member.Process.Output, StringComparison.Ordinal);
     }
 
