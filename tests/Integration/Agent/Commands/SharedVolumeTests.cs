@@ -6,6 +6,7 @@ using Raft.Agent.Stores;
 using Raft.Agent.Stores.Providers;
 using Raft.Agent.Stores.Transfers;
 using Raft.Agent.Tests.Harness;
+using Raft.Agent.Tests.Stores;
 using Raft.Processes;
 
 namespace Raft.Agent.Tests.Commands;
