@@ -57,7 +57,7 @@ internal sealed class Generation
         }
         catch (RocksException error)
         {
-            // RocksDB calls a missing table file corruption, but not a missing CURRENT or MANIFEST.
+            // RocksDB does not call a missing CURRENT or MANIFEST corruption.
             throw new StoreException($"Cannot open the store in '{path}': {error.Message}", error)
             {
                 IsIncomplete = !create && (error.Message.Contains("does not exist", StringComparison.Ordinal)

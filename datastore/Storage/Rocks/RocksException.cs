@@ -16,8 +16,10 @@ internal sealed class RocksException(string message) : IOException(message)
         Message.Contains("newer version", StringComparison.Ordinal)
         || Message.Contains("unsupported format_version", StringComparison.Ordinal);
 
-    /// <summary>Whether files are damaged or missing.</summary>
-    public bool IsCorruption => Message.StartsWith("Corruption", StringComparison.Ordinal) && !IsNewerFormat;
+    /// <summary>Whether files are damaged or missing. RocksDB may miss a table file only when it first reads it.</summary>
+    public bool IsCorruption => (Message.StartsWith("Corruption", StringComparison.Ordinal) && !IsNewerFormat)
+        || (Message.Contains("While open a file for random read", StringComparison.Ordinal)
+            && Message.Contains(".sst: No such file", StringComparison.Ordinal));
 
     /// <summary>Whether the file system has refused an operation for any reason other than ENOSPC.</summary>
     public bool IsRefusal =>

@@ -12,6 +12,7 @@ public sealed class FileFaultTests : IAsyncDisposable
 {
     private const int SampleSize = 2;
     private const int RemediesMax = 2;
+    private const int BulkWritesMax = 1000;
     private const int OtherUser = 65534;
 
     private static readonly int Seed =
@@ -137,6 +138,13 @@ public sealed class FileFaultTests : IAsyncDisposable
         await Until.TrueAsync($"{member.Name} has a {kind.Name}", TimeSpan.FromMinutes(3), async () =>
         {
             await _cluster.WriteAsync(member);
+
+            // An earlier segment exists only until the next compaction, a few writes later.
+            for (var writes = 0; writes < BulkWritesMax && kind.Find(member.DataDirectory).Length == 0; writes++)
+            {
+                await _cluster.WriteBulkAsync(member);
+            }
+
             Assert.True(await _cluster.ServesAsync(member), member.Process!.RecentOutput);
             await member.Process.SuspendAsync();
             if (!isRunning && kind.Find(member.DataDirectory).Length > 0)
@@ -158,11 +166,6 @@ public sealed class FileFaultTests : IAsyncDisposable
             else
             {
                 _cluster.Start(member);
-            }
-
-            if (paths.Length == 0)
-            {
-                await _cluster.WriteBulkAsync(member);
             }
 
             return paths.Length > 0;

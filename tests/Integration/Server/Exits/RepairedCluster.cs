@@ -61,14 +61,9 @@ internal sealed partial class RepairedCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Fills a part of a log segment. Only small writes make a member prepare the next segment.</summary>
-    public async Task WriteBulkAsync(LocalMember without)
-    {
-        for (var count = 0; count < 128; count++)
-        {
-            await PutAsync(without, ByteString.CopyFromUtf8("bulk"), ByteString.CopyFrom(new byte[8 << 10]));
-        }
-    }
+    /// <summary>Fills the log by a small step. Only small writes make a member prepare the next segment.</summary>
+    public Task WriteBulkAsync(LocalMember without) =>
+        PutAsync(without, ByteString.CopyFromUtf8("bulk"), ByteString.CopyFrom(new byte[8 << 10]));
 
     /// <summary>Waits until the member serves all keys, or has exited. Until then, it may serve only earlier states.</summary>
     public async Task<bool> ServesAsync(LocalMember member)
