@@ -22,6 +22,7 @@ internal sealed record FileKind(string Name, string Pattern, bool IsNeeded)
         new("log directory", "log/", IsNeeded: true),
         new("earlier segment", Segment, IsNeeded: true) { Select = static paths => paths.SkipLast(1) },
         new("last segment", Segment, IsNeeded: true) { Select = static paths => paths.TakeLast(1) },
+        new("mark of the last segment", "log/last-[0-9a-f]{16}", IsNeeded: false),
         new("spare segment", @"log/.*\.spare", IsNeeded: false),
         new("prepared segment", @"log/prepared\.tmp", IsNeeded: false),
         new("store directory", "store/", IsNeeded: true),
