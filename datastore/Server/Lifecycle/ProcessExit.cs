@@ -32,7 +32,7 @@ internal sealed class ProcessExit(ServerOptions options)
             }
 
             Code = ExitCodes.CannotStart; // remains if there is no memory for the diagnosis
-            var diagnosis = Diagnosis.Of(error, options, Host?.Identity?.MemberId, hasStarted);
+            var diagnosis = ExitDiagnosis.Of(error, options, Host?.Identity?.MemberId, hasStarted);
             Code = diagnosis.ExitCode;
 
             // Only disposing a factory waits for its messages, and the other factories may never be disposed.

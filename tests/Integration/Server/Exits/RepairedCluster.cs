@@ -8,7 +8,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Exits;
 
-/// <summary>Three members with known keys, and an administrator who does what the last message of a member says.</summary>
+/// <summary>Three members with known keys, and an administrator who follows the last message of a member.</summary>
 internal sealed partial class RepairedCluster : IAsyncDisposable
 {
     private const int KeysPerRound = 12;

@@ -5,8 +5,8 @@ using Raft.Storage;
 
 namespace Raft.Server.Lifecycle;
 
-/// <summary>The advice that <see cref="Diagnosis"/> chooses from. None of it deletes data.</summary>
-internal sealed class Remedies(ServerOptions options, ulong? memberId)
+/// <summary>The advice that <see cref="ExitDiagnosis"/> chooses from. None of it deletes data.</summary>
+internal sealed class ExitRemedies(ServerOptions options, ulong? memberId)
 {
     public const string AddMemory = $"{Keep} Raise the member's memory limit, and start it again.";
     public const string CheckAddresses = "Check that the listen URLs name addresses of this machine, with ports that are free.";

@@ -10,7 +10,7 @@ namespace Raft.Server.Tests.Exits;
 
 /// <summary>Tests the exit codes and remedies of failures that are hard to cause in a real process.</summary>
 [Trait("Starts", "nothing")]
-public sealed class DiagnosisTests
+public sealed class ExitDiagnosisTests
 {
     [Theory]
     [InlineData("Permission denied", "read and write that path")]
@@ -77,9 +77,9 @@ public sealed class DiagnosisTests
         Assert.StartsWith("InvariantViolationException: two leaders. Keep the data directory. Start the member again.", bug.Message);
     }
 
-    private static Diagnosis Diagnose(Exception error, params string[] flags)
+    private static ExitDiagnosis Diagnose(Exception error, params string[] flags)
     {
         var (options, _) = OptionsReader.Read(["--data-dir=/no such/data", .. flags], static _ => null, TextWriter.Null);
-        return Diagnosis.Of(error, options!, memberId: 0x2a, hasStarted: true);
+        return ExitDiagnosis.Of(error, options!, memberId: 0x2a, hasStarted: true);
     }
 }

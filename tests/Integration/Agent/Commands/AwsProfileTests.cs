@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 using Raft.Agent.Tests.Harness;
 using Raft.Processes;
 
-namespace Raft.Agent.Tests.Stores;
+namespace Raft.Agent.Tests.Commands;
 
 /// <summary>The real program finds its credentials. One local server acts as the sign-on portal, the store and a proxy.</summary>
 public sealed class AwsProfileTests : IDisposable

@@ -11,23 +11,23 @@ using Raft.Storage.Log;
 namespace Raft.Server.Lifecycle;
 
 /// <summary>
-/// Why a member cannot start or must stop, what helps, and the exit code. Exceptions state only causes, because the code that throws one
-/// cannot tell whether it has met damage or only a symptom of something harmless, such as a wrong owner.
+/// Why a member cannot start or must stop, the remedy, and the exit code. Exceptions state only causes, because the code that throws one
+/// does not know whether it has met damage or only a symptom of something harmless, such as a wrong owner.
 /// </summary>
-internal sealed record Diagnosis(int ExitCode, string Cause, string Remedy)
+internal sealed record ExitDiagnosis(int ExitCode, string Cause, string Remedy)
 {
     public string Message => $"{Cause} {Remedy}".TrimEnd();
 
     /// <param name="memberId">The ID in the data directory, if it could be read.</param>
     /// <param name="hasStarted">Whether the member was running.</param>
-    public static Diagnosis Of(Exception error, ServerOptions options, ulong? memberId, bool hasStarted)
+    public static ExitDiagnosis Of(Exception error, ServerOptions options, ulong? memberId, bool hasStarted)
     {
         while (error is AggregateException or TypeInitializationException && error.InnerException is { } wrapped)
         {
             error = wrapped;
         }
 
-        var remedies = new Remedies(options, (error as CannotStartException)?.MemberId ?? memberId);
+        var remedies = new ExitRemedies(options, (error as CannotStartException)?.MemberId ?? memberId);
         var cause = Describe(error);
         var root = error.GetBaseException();
         return error switch
@@ -36,27 +36,27 @@ internal sealed record Diagnosis(int ExitCode, string Cause, string Remedy)
             CannotStartException { IsDataDamaged: true } => Damage(remedies.Replace),
             CannotStartException { IsWrongDirectory: true } or ForeignLogException => Obstacle(remedies.FindDirectory),
             CannotStartException => Obstacle(""),
-            DataDirectoryException { Problem: DataDirectoryProblem.InUse } => Obstacle(Remedies.StopOtherProcess),
-            _ when root is DllNotFoundException => Obstacle(Remedies.InstallLibrary),
-            _ when root is OutOfMemoryException => Obstacle(Remedies.AddMemory),
-            _ when Remedies.ForSystemError(error) is { } remedy => Obstacle(remedy),
+            DataDirectoryException { Problem: DataDirectoryProblem.InUse } => Obstacle(ExitRemedies.StopOtherProcess),
+            _ when root is DllNotFoundException => Obstacle(ExitRemedies.InstallLibrary),
+            _ when root is OutOfMemoryException => Obstacle(ExitRemedies.AddMemory),
+            _ when ExitRemedies.ForSystemError(error) is { } remedy => Obstacle(remedy),
             IOException or UnauthorizedAccessException or DataLossException or CertificateException
                 when DeniedFile.Find(options.DataDirectory) is { } denied => Obstacle(remedies.GrantAccess(denied)),
             CertificateException => Obstacle(""),
-            _ when IsDenied(error) => Obstacle(Remedies.CheckAccess),
-            DataDirectoryException { Problem: DataDirectoryProblem.Inaccessible } => Obstacle(Remedies.CheckDirectory),
+            _ when IsDenied(error) => Obstacle(ExitRemedies.CheckAccess),
+            DataDirectoryException { Problem: DataDirectoryProblem.Inaccessible } => Obstacle(ExitRemedies.CheckDirectory),
             DataDirectoryException { Problem: DataDirectoryProblem.UnknownContent } => Obstacle(remedies.FindDirectory),
             _ when error is DataLossException || DataDamage.IsReportedBy(error) => Damage(remedies.Replace),
-            _ when root is SocketException => Obstacle(Remedies.CheckAddresses),
+            _ when root is SocketException => Obstacle(ExitRemedies.CheckAddresses),
             IOException or InvalidDataException => Unknown(remedies.CheckDisk),
-            _ => Unknown(Remedies.ReportBug),
+            _ => Unknown(ExitRemedies.ReportBug),
         };
 
-        Diagnosis Obstacle(string remedy) => new(ExitCodes.CannotStart, cause, remedy);
+        ExitDiagnosis Obstacle(string remedy) => new(ExitCodes.CannotStart, cause, remedy);
 
-        Diagnosis Damage(string remedy) => new(ExitCodes.DataDamaged, cause, remedy);
+        ExitDiagnosis Damage(string remedy) => new(ExitCodes.DataDamaged, cause, remedy);
 
-        Diagnosis Unknown(string remedy) => new(hasStarted ? ExitCodes.Failed : ExitCodes.CannotStart, cause, remedy);
+        ExitDiagnosis Unknown(string remedy) => new(hasStarted ? ExitCodes.Failed : ExitCodes.CannotStart, cause, remedy);
     }
 
     private static bool IsDenied(Exception? error) => error is not null
