@@ -181,9 +181,10 @@ internal static partial class LogMessages
 
     [LoggerMessage(
         96, LogLevel.Error,
-        "The store is damaged: {Cause}. This member serves what it can, and exits once the other members have a quorum without it. Start "
-        + "the members that are down. If no quorum can return, stop this member and run raft-server snapshot salvage DATA_DIR FILE, as "
-        + "docs/how-to/salvage.md describes, or restore a backup")]
+        "The store is damaged: {Cause}. This member serves what it can, gives no snapshots to new members, and exits once intact members "
+        + "have a quorum without it. Start the members that are down, if any. If several are damaged, but one is intact, replace them one "
+        + "at a time. If all are damaged, or no quorum can return, stop all members cleanly, and run raft-server snapshot salvage DATA_DIR "
+        + "FILE, as docs/how-to/salvage.md describes, or restore a backup")]
     public static partial void StoreDamaged(this ILogger logger, string cause);
 
     [LoggerMessage(

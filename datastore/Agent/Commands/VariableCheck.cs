@@ -40,6 +40,12 @@ internal sealed partial class VariableCheck(IEnumerable<Option> flags)
                 critical.Add(name);
         }
 
+        // A template has probably lacked its value.
+        var blank = _known.Where(IsCritical).FirstOrDefault(
+            name => Variables.Find(environment.GetValueOrDefault, name) is { Text: "", Literal: not "" });
+        if (changesData && blank is not null)
+            throw new FormatException($"nothing was written or deleted, because {blank} has only quotes. Give it a value, or unset it");
+
         if (changesData && critical.Count > 0)
         {
             throw new FormatException(
@@ -84,7 +90,11 @@ internal sealed partial class VariableCheck(IEnumerable<Option> flags)
 
     private (string Name, bool IsCritical) FindNearest(string name)
     {
-        var (stem, hasCriticalWord) = (GetStem(name), IsCritical(name));
+        var stem = GetStem(name);
+        var hasCriticalWord = IsCritical(name) || stem == "KEY";
+        if (hasCriticalWord && _known.Find(known => IsCritical(known) && known.Contains(stem, StringComparison.Ordinal)) is { } longer)
+            return (longer, true);
+
         var (nearest, distance) = _known.Where(known => !hasCriticalWord || IsCritical(known))
             .Select(known => (Name: known, Distance: GetDistance(stem, GetStem(known)))).MinBy(static one => one.Distance);
         return (nearest, hasCriticalWord || (IsCritical(nearest) && distance <= GetStem(nearest).Length / 2));

@@ -60,7 +60,8 @@ internal sealed class ExitRemedies(ServerOptions options, ulong? memberId)
                     + $"--peer-urls={peerUrls}`; then move the directory aside, and start with an empty data directory and "
                     + "--initial-cluster-state=existing";
             return "The other members have a quorum if `etcdctl endpoint health` succeeds for one of them while this one is stopped. Only "
-                + $"then, {steps}. Otherwise, start the members that are down. If no quorum can return, run `raft-server snapshot salvage "
+                + $"then, and if `etcdctl endpoint status` lists no error for that one, {steps}. Otherwise, start the members that are "
+                + "down. If no quorum can return, or all members are damaged, stop them, and run `raft-server snapshot salvage "
                 + $"{ShellWord.Quote(_directory)} FILE`, as docs/how-to/salvage.md describes, or restore a backup.";
         }
     }

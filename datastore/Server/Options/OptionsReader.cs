@@ -59,7 +59,8 @@ internal static class OptionsReader
                 FormerDataDirectory = Released("data-dir") ?? $"{Released("name") ?? "default"}.raft",
                 EtcdDataDirectory = OfEtcd("data-dir") ?? $"{OfEtcd("name") ?? "default"}.etcd",
             };
-            return (quoted is null ? options : options.WithNotice(directory.QuotesWarning), 0);
+            var notice = quoted is not null ? directory.QuotesWarning : DescribeLeadingQuote(options.DataDirectory);
+            return (notice is null ? options : options.WithNotice(notice), 0);
         }
 
         error.WriteLine("Invalid settings:");
@@ -96,6 +97,12 @@ internal static class OptionsReader
         from variable in variables.Except(known.Select(name => Setting.ToVariable(prefix, name)))
         where variable.StartsWith(prefix, StringComparison.Ordinal) && !Variables.IsOfService(variable)
         select variable;
+
+    /// <summary>Typographic quotes stay in a value, and so do all quotes in a container's arguments.</summary>
+    private static string? DescribeLeadingQuote(string directory) => directory is ['\'' or '"' or '\u2018' or '\u201C' or '\u201E', ..]
+        ? $"The data directory begins with a quote, so it is {Path.GetFullPath(directory)}. If you meant another one, stop the member, "
+            + "and remove the quotes"
+        : null;
 
     private static GivenValue? Find(string name, params Dictionary<string, GivenValue>[] sources) =>
         sources.Select(source => source.GetValueOrDefault(name)).FirstOrDefault(value => value is { Text.Length: > 0 });

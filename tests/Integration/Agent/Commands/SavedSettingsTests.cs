@@ -21,6 +21,8 @@ public sealed class SavedSettingsTests : IDisposable
     [InlineData("raft_agent_encryption_key_file", "RAFT_AGENT_ENCRYPTION_KEY_FILE")]
     [InlineData("RAFT_ENCRYPTION_KEY_FILE", "RAFT_AGENT_ENCRYPTION_KEY_FILE")]
     [InlineData("RAFT_AGENT_PREVIOUS_KEY_FILE", "RAFT_AGENT_PREVIOUS_KEY_FILES")]
+    [InlineData("RAFT_AGENT_KEY", "RAFT_AGENT_ENCRYPTION_KEY_FILE")]
+    [InlineData("RAFT_AGENT_KEY_FILE", "RAFT_AGENT_ENCRYPTION_KEY_FILE")]
     [InlineData("RAFT_AGENT_KEEP_MONTHS", "RAFT_AGENT_KEEP_MONTHLY")]
     [InlineData("RAFT_AGENT_KEPP_LAST", "RAFT_AGENT_KEEP_LAST")]
     [InlineData("RAFT_AGENT_RETENTION_DAYS", "RAFT_AGENT_")]
@@ -47,6 +49,14 @@ public sealed class SavedSettingsTests : IDisposable
         var run = await CommandRun.OfAsync(new() { [name] = "1" }, ["backup"], AgentExitCodes.InvalidTask);
 
         Assert.Matches($"{name}; the nearest name is {nearest}\\.\nerror: --store or RAFT_AGENT_STORE is missing", run.Error);
+    }
+
+    [Fact]
+    public async Task A_key_file_of_two_quotes_does_not_turn_the_encryption_off()
+    {
+        var run = await CommandRun.OfAsync(new() { ["RAFT_AGENT_ENCRYPTION_KEY_FILE"] = "\"\"" }, ["backup"], AgentExitCodes.InvalidTask);
+
+        Assert.Contains("has only quotes", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

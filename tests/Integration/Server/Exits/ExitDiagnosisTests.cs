@@ -53,7 +53,7 @@ public sealed class ExitDiagnosisTests
 
         Assert.Equal(ExitCodes.DataDamaged, diagnosis.ExitCode);
         Assert.DoesNotContain("directory", diagnosis.Cause);
-        Assert.Matches("have a quorum if .* Only then, run `etcdctl member remove 2a`.* empty data directory", diagnosis.Remedy);
+        Assert.Matches("have a quorum if .* Only then, .* no error .* `etcdctl member remove 2a`.* empty data", diagnosis.Remedy);
         Assert.Contains("`raft-server snapshot salvage '/no such/data' FILE`", diagnosis.Remedy);
     }
 

@@ -148,7 +148,7 @@ internal sealed partial class RepairedCluster : IAsyncDisposable
     [GeneratedRegex("`(ch(?:mod|own) -R [^`]+)`")]
     private static partial Regex AccessCommand();
 
-    [GeneratedRegex(@"have a quorum if .* Only then, run `etcdctl member remove (\w+)`.* `etcdctl member add \w+ --peer-urls=([^`]+)`")]
+    [GeneratedRegex(@"have a quorum if .* Only then, .* `etcdctl member remove (\w+)`.* `etcdctl member add \w+ --peer-urls=([^`]+)`")]
     private static partial Regex Replacement();
 
     private async Task ReplaceAsync(LocalMember member, string advice)

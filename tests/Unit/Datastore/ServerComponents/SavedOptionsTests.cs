@@ -43,6 +43,12 @@ public sealed class SavedOptionsTests : IDisposable
     [InlineData("\uFEFFETCD_DATA_DIR", "'/a'")]
     public void A_variable_loses_its_quotes(string name, string value) => Assert.Equal("/a", Read([], (name, value)).DataDirectory);
 
+    [Theory]
+    [InlineData("'/a'")]
+    [InlineData("\u201C/a\u201D")]
+    public void An_argument_keeps_its_quotes_with_a_warning(string directory) =>
+        Assert.Contains("begins with a quote", Assert.Single(Read([$"--data-dir={directory}"]).Notices), StringComparison.Ordinal);
+
     [Fact]
     public void A_directory_with_quotes_in_its_name_stays_in_use_while_it_holds_data()
     {
