@@ -108,9 +108,7 @@ public sealed class FileFaultTests : IAsyncDisposable
                 // A full run is long, so it goes on to find the other failures too.
                 failures.Add($"{name}: {error}");
                 TestContext.Current.TestOutputHelper.WriteLine($"  failed: {error.Message}");
-                await _cluster.DisposeAsync();
-                _cluster = new();
-                await _cluster.StartAsync();
+                await StartNewClusterAsync();
             }
         }
 
@@ -130,6 +128,19 @@ public sealed class FileFaultTests : IAsyncDisposable
 
         // A fault that the member can live with must not reach the next case. Files may vanish while the commands run.
         await RepairedCluster.RunAsync($"chown -fR $(id -u) '{member.DataDirectory}'; chmod -fR u+rwX '{member.DataDirectory}'; true");
+
+        // The member may find a lost table only later, because it opens a table when it first needs it.
+        if (!wasReplaced && kind.IsNeeded && fault is Fault.Remove or Fault.Empty or Fault.Truncate)
+        {
+            await StartNewClusterAsync();
+        }
+    }
+
+    private async Task StartNewClusterAsync()
+    {
+        await _cluster.DisposeAsync();
+        _cluster = new();
+        await _cluster.StartAsync();
     }
 
     /// <summary>Writes until the member has a file of the kind, and harms one while the member cannot rename it.</summary>
