@@ -126,7 +126,7 @@ public sealed class LogSalvage(IDisk disk, EntryId applied, Action<string> warn)
         return committed;
     }
 
-    /// <summary>Returns the header of the frame at the start of the bytes, or null if there is no intact frame.</summary>
+    /// <summary>Returns the header of the frame at the start of the bytes. Returns null unless that frame is intact.</summary>
     private static FrameHeader? ReadFrame(ReadOnlySpan<byte> bytes, uint salt) =>
         bytes.Length >= LogFormat.FrameHeaderBytes && FrameHeader.Read(bytes) is { Magic: LogFormat.Magic } header
         && header.HeaderChecksum == LogFormat.HeaderChecksum(salt, bytes)

@@ -83,7 +83,7 @@ internal sealed class Checkpoint
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // This is no reason to stop the member. Its next start removes what is left.
+            // The member can continue, because its next start removes the remaining files.
         }
     }
 

@@ -37,7 +37,7 @@ public sealed class FileFaultTests : IAsyncDisposable
     [Fact]
     public Task After_a_fault_while_running_a_member_serves_all_data_or_prints_a_remedy_that_works() => RunAsync(isRunning: true);
 
-    /// <summary>The older copy used to end in a stack trace and exit code 70, and was accepted after the next election.</summary>
+    /// <summary>Only the leader can detect an older copy, so the member must remember the finding after that leader has gone.</summary>
     [Fact]
     public async Task A_member_that_was_reverted_to_an_older_copy_never_runs_again_under_its_ID()
     {
