@@ -372,6 +372,7 @@ internal sealed class EventLoop
         _reportedVersion = ClusterVersion;
         Consensus.ReportsHealth = ClusterVersion >= Protocol.ClusterVersion.OriginsAndHealth;
         _ports.ClusterVersionApplied(ClusterVersion);
+        Proposals.RetryHeld();
     }
 
     private void CompleteAppliedRequests()

@@ -153,7 +153,9 @@ public sealed class Node
     /// <param name="caller">If it leaves before the command has left this member or entered the log, the command is dropped.</param>
     /// <exception cref="RequestRejectedException">The command was rejected or timed out.</exception>
     public Task<CommandResult> ProposeAsync(Command command, WriteCost? cost = null, ICaller? caller = null) =>
-        _loop.Proposals.ProposeAsync(command, cost, caller);
+        _loop.Versions.MayAwaitRaise(command)
+            ? _loop.Versions.ProposeAfterRaiseAsync(command, cost, caller)
+            : _loop.Proposals.ProposeAsync(command, cost, caller);
 
     /// <summary>
     /// Completes when this member has applied all writes that were acknowledged before the call. A subsequent read is linearizable.

@@ -117,6 +117,9 @@ public sealed record NodeOptions
     /// <summary>Whether this member keeps the cluster version from rising, so that a rollback stays possible.</summary>
     public bool HoldsClusterVersion { get; init; }
 
+    /// <summary>Whether each leader raises the cluster version by itself, so that a command can wait for that.</summary>
+    public bool RaisesClusterVersion { get; init; }
+
     /// <summary>The sizes at which the store changes its method. Only tests replace them.</summary>
     internal StoreSizes StoreSizes { get; init; } = StoreSizes.Default;
 

@@ -31,6 +31,9 @@ internal sealed class PendingProposal(
     /// <summary>If the command raises the cluster version, the members that have accepted the version.</summary>
     public IReadOnlyList<MemberId>? AcceptedBy { get; init; }
 
+    /// <summary>Whether the cluster version that the command needs is about to be raised.</summary>
+    public bool AwaitsVersion { get; init; }
+
     /// <summary>Whether a follower has forwarded the proposal to this member. Such a proposal is never forwarded again.</summary>
     public bool IsFromPeer { get; init; }
 

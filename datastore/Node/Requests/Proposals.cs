@@ -42,7 +42,7 @@ internal sealed class Proposals
         _process = Process; // cached to avoid a delegate allocation per proposal
     }
 
-    public Task<CommandResult> ProposeAsync(Command command, WriteCost? cost, ICaller? caller)
+    public Task<CommandResult> ProposeAsync(Command command, WriteCost? cost, ICaller? caller, bool awaitsVersion = false)
     {
         if (command.TimeUnixMs == 0 && _options.UnixTimeMs is { } time)
             command.TimeUnixMs = time();
@@ -52,6 +52,7 @@ internal sealed class Proposals
             Command = command,
             Cost = cost ?? WriteCost.Estimate(command),
             Caller = caller,
+            AwaitsVersion = awaitsVersion,
         };
         return _intake.Submit(proposal).Response;
     }
@@ -140,6 +141,8 @@ internal sealed class Proposals
             proposal.Reject(NodeError.Abandoned, isDefiniteError: true);
         else if (proposal.Command?.Origin is { } origin && (origin.Term != _consensus.Term.Value || !NamesOrigins))
             proposal.Reject(NodeError.NotLeader, isDefiniteError: true); // the follower may be ahead in applying the version, and retries
+        else if (proposal.AwaitsVersion && !IsUnderstoodByAll(proposal))
+            _queue.Hold(proposal, NodeError.ClusterVersionTooLow);
         else if (!IsUnderstoodByAll(proposal)) // followers check too, because an older leader cannot recognize a new field
             proposal.Reject(NodeError.ClusterVersionTooLow, isDefiniteError: true);
         else if (_consensus.Role == Role.Leader)

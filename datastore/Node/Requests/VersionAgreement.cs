@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.KeyValue;
+using Raft.KeyValue.Requests;
 using Raft.Node.Membership;
 using Raft.Node.Ports;
 using Raft.Protocol.V1;
@@ -23,16 +25,33 @@ internal sealed class VersionAgreement(
         if (Accepted <= getVersion())
             return getVersion();
 
-        await reads.WaitAsync(isFromPeer: false).ConfigureAwait(false); // a new leader may not have applied all membership changes yet
+        var (agreed, members) = await AgreeAsync(cancellation).ConfigureAwait(false);
+        if (agreed > getVersion())
+            await proposals.ProposeVersionAsync(agreed, members).ConfigureAwait(false);
+        return getVersion();
+    }
+
+    /// <summary>Whether a command needs a higher version, which the leader may be about to set, as in a new cluster.</summary>
+    public bool MayAwaitRaise(Command command) =>
+        options.RaisesClusterVersion && Accepted > getVersion() && !options.VersionRules.CanPropose(command, getVersion());
+
+    /// <summary>Lets a command wait for its version if all members accept that. Otherwise, the command is rejected at once.</summary>
+    public async Task<CommandResult> ProposeAfterRaiseAsync(Command command, WriteCost? cost, ICaller? caller)
+    {
+        var (agreed, _) = await AgreeAsync(CancellationToken.None).ConfigureAwait(false);
+        var awaitsVersion = options.VersionRules.CanPropose(command, agreed);
+        return await proposals.ProposeAsync(command, cost, caller, awaitsVersion).ConfigureAwait(false);
+    }
+
+    private async Task<(uint Version, List<MemberId> Members)> AgreeAsync(CancellationToken cancellation)
+    {
+        await reads.WaitAsync(isFromPeer: false).ConfigureAwait(false); // this member may not have applied all membership changes yet
         var members = membership.Members.Select(member => new MemberId(member.ID)).ToList();
         var accepted = new List<uint>();
         foreach (var member in members)
             accepted.Add(member == options.Consensus.Id ? Accepted : await AskAsync(member, cancellation).ConfigureAwait(false));
 
-        var agreed = options.VersionRules.Agree(accepted);
-        if (agreed > getVersion())
-            await proposals.ProposeVersionAsync(agreed, members).ConfigureAwait(false);
-        return getVersion();
+        return (options.VersionRules.Agree(accepted), members);
     }
 
     private async Task<uint> AskAsync(MemberId member, CancellationToken cancellation)

@@ -62,6 +62,7 @@ internal static class MemberConfiguration
         JoinedMembers = identity.FormedCluster ? [] : InitialIdentity.GetMembers(identity),
         LearnersMax = options.MaxLearners,
         HoldsClusterVersion = options.HoldClusterVersion,
+        RaisesClusterVersion = options.RaisesClusterVersion,
         NewMemberId = () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
         RequestTicks = (int)(GetRequestTimeout(options) / options.HeartbeatInterval),
         TickMs = (long)options.HeartbeatInterval.TotalMilliseconds,

@@ -294,8 +294,7 @@ internal sealed class RunningMember : IAsyncDisposable
         _tasks.Start(
             "Automatic compaction",
             stop => AutoCompaction.RunAsync(options.AutoCompaction, new NodeCompactionTarget(Node, directory), time, _logger, stop));
-        // The operator raises the version itself, after it has verified the upgrade.
-        if (options.InitialClusterState != InitialClusterState.Await)
+        if (options.RaisesClusterVersion)
         {
             _tasks.StartPeriodic(
                 "Raising the cluster version",

@@ -115,6 +115,9 @@ internal sealed record ServerOptions
     /// <inheritdoc cref="Node.NodeOptions.HoldsClusterVersion"/>
     public bool HoldClusterVersion { get; init; }
 
+    /// <summary>The operator raises the version itself, after it has verified the upgrade.</summary>
+    public bool RaisesClusterVersion => InitialClusterState != InitialClusterState.Await;
+
     public EtcdVersion EtcdVersion { get; init; } = EtcdVersion.Latest;
 
     /// <summary>Whether the member checks its data against its peers before serving clients.</summary>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Google.Protobuf;
 using Raft.Node.Tests.Fakes;
 using Raft.Protocol;
 using Raft.Protocol.V1;
@@ -41,6 +42,33 @@ public sealed class ClusterVersionTests
             Assert.Equal(NodeError.ClusterVersionTooLow, cluster.GetRejection(member.Node.ProposeAsync(command)).Error));
         Assert.Equal(last, cluster.Leader.Status.Consensus.Last);
     }
+
+    [Fact]
+    public void A_command_waits_for_a_version_that_all_members_accept()
+    {
+        var cluster = new TestCluster(configure: options => options with { RaisesClusterVersion = true }).Elect();
+        var writes = cluster.Running.Select(member => member.Node.ProposeAsync(SetQuota())).ToList();
+        cluster.Tick(3);
+        Assert.DoesNotContain(writes, write => write.IsCompleted);
+
+        Raise(cluster);
+
+        Assert.All(writes, write => Assert.Null(cluster.Complete(write).Error));
+    }
+
+    [Fact]
+    public void A_command_does_not_wait_for_a_version_that_another_member_holds()
+    {
+        var cluster = new TestCluster(
+            configure: options => options with { RaisesClusterVersion = true, HoldsClusterVersion = options.Consensus.Id.Value == 3 });
+        var write = cluster.Elect().Leader.Node.ProposeAsync(SetQuota());
+        cluster.Tick(3);
+
+        Assert.True(write.IsCompleted);
+        Assert.Equal(NodeError.ClusterVersionTooLow, cluster.GetRejection(write).Error);
+    }
+
+    private static Command SetQuota() => new() { SetQuota = new() { Prefix = ByteString.CopyFromUtf8("a"), Keys = 1 } };
 
     private static uint Raise(TestCluster cluster) => cluster.Complete(cluster.Leader.Node.RaiseClusterVersionAsync(default));
 }
