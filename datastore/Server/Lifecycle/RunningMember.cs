@@ -135,7 +135,8 @@ internal sealed class RunningMember : IAsyncDisposable
             Warn = loggers.CreateLogger<RunningMember>().NodeWarning,
             PauseCompaction = (work, resume) => member!.Pace.Resume(work, resume),
             SpareLogLost = error => loggers.CreateLogger<RunningMember>().SpareLogLost(error.Message),
-            IsDamage = error => DataDamage.IsReportedBy(error) || (error is StoreException && store.Damage.IsFound),
+            IsDamage = error => DataDamage.IsReportedBy(error)
+                || (error is StoreException or { InnerException: StoreException } && store.Damage.IsFound),
             Removed = () => removed("local Raft log"),
             ClusterVersionApplied = version =>
             {

@@ -187,6 +187,17 @@ internal sealed class Generation
     /// <summary>Creates the exception for a failed read.</summary>
     public StoreException ReadError(RocksException error) => _damage.Report($"Cannot read the store in '{Path}'", error);
 
+    /// <summary>Creates the exception for a failed write or flush. If the cause is a removed folder, the store counts as damaged.</summary>
+    public StoreException WriteError(string failure, RocksException error)
+    {
+        if (NeededFile.FindLoss(ListNeededFiles) is { } loss)
+        {
+            _damage.Record(loss);
+        }
+
+        return _damage.Report(failure, error);
+    }
+
     /// <summary>Measures again only after the set of files has changed.</summary>
     private ValueFiles MeasureValues()
     {

@@ -32,7 +32,7 @@ internal sealed class RocksSettings : IDisposable
         "bytes_per_sync=256K;strict_bytes_per_sync=true",
         // Otherwise, the thread that closes the last iterator on obsolete files deletes them. That thread can be the event loop.
         "avoid_unnecessary_blocking_io=true",
-        "max_write_buffer_number=3",
+        $"max_write_buffer_number={RocksDatabase.WriteBuffersMax}",
         "level_compaction_dynamic_level_bytes=true",
         "compression=kNoCompression",
         // Without this filter, each lookup of an absent key would search the write buffer.
@@ -127,23 +127,11 @@ internal sealed class RocksSettings : IDisposable
         var tight = "level0_slowdown_writes_trigger=10000;level0_stop_writes_trigger=10000;level0_file_num_compaction_trigger=2;"
             + $"write_buffer_size={fileBytes};max_bytes_for_level_base={2 * fileBytes};"
             + $"target_file_size_base={fileBytes};max_compaction_bytes={4 * fileBytes}";
-        Set(database.DefaultFamily, fileBytes is null ? _shapes.Keys : tight);
+        database.SetOptions(database.DefaultFamily, fileBytes is null ? _shapes.Keys : tight);
         if (database.ValueFamily is { } values)
         {
             var compression = $"compression={(compresses ? "kZSTD" : "kNoCompression")};disable_auto_compactions=false";
-            Set(values, $"{(fileBytes is null ? _shapes.Values : tight)};{compression}");
-        }
-
-        void Set(nint family, string settings)
-        {
-            try
-            {
-                database.SetOptions(family, settings);
-            }
-            catch (RocksException error) when (error.Message.Contains("persist", StringComparison.Ordinal))
-            {
-                // The options are in effect. Only RocksDB's record of them is missing, which nothing reads.
-            }
+            database.SetOptions(values, $"{(fileBytes is null ? _shapes.Values : tight)};{compression}");
         }
     }
 

@@ -244,7 +244,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
         catch (RocksException error)
         {
-            throw Damage.Report($"Cannot write to the store in '{_path}'", error);
+            throw _current.WriteError($"Cannot write to the store in '{_path}'", error);
         }
     }
 
@@ -476,7 +476,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
         catch (RocksException error)
         {
-            throw Damage.Report($"Cannot flush the store in '{_path}'", error);
+            throw generation.WriteError($"Cannot flush the store in '{_path}'", error);
         }
 
         StorageMetrics.StoreFlushSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);

@@ -10,17 +10,13 @@ namespace Raft.Storage.Rocks;
 /// </summary>
 /// <param name="getProperty">Returns a property of the database, summed over its families.</param>
 /// <param name="startFlush">Starts a flush, without taking a lock that a caller who waits for a flush may hold.</param>
-internal sealed class FlushRetry(Func<string, long> getProperty, Action startFlush)
+/// <param name="limitBuffers">Restores or lifts the limit on the number of write buffers.</param>
+internal sealed class FlushRetry(Func<string, long> getProperty, Action startFlush, Action<bool> limitBuffers)
 {
-    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(2);
-
     private readonly Lock _state = new();
     private volatile string? _failure;
     private volatile bool _isStopped;
     private Thread? _thread;
-
-    /// <summary>Hold this during each write, from before <see cref="ThrowIfActive"/>.</summary>
-    public Lock Writing { get; } = new();
 
     public bool IsActive => _failure is not null;
 
@@ -50,16 +46,9 @@ internal sealed class FlushRetry(Func<string, long> getProperty, Action startFlu
                 _thread = new(() => Run(error, wait)) { Name = "flush retry", IsBackground = true };
                 _thread.Start();
             }
-        }
 
-        // A write that RocksDB has stalled waits for this very flush, and no new flush can overtake it.
-        if (!Writing.TryEnter(WriteTimeout))
-        {
-            return false;
+            return true;
         }
-
-        Writing.Exit();
-        return true;
     }
 
     /// <summary>Call this before closing the database.</summary>
@@ -77,6 +66,8 @@ internal sealed class FlushRetry(Func<string, long> getProperty, Action startFlu
     {
         try
         {
+            // At the limit, RocksDB stalls a write that is under way, and starts no further flush. New writes are rejected anyway.
+            limitBuffers(false);
             do
             {
                 wait.Pause(error);
@@ -98,8 +89,13 @@ internal sealed class FlushRetry(Func<string, long> getProperty, Action startFlu
     {
         lock (_state)
         {
-            if (_isStopped || getProperty("rocksdb.num-immutable-mem-table") == 0)
+            if (_isStopped)
             {
+                _failure = null;
+            }
+            else if (getProperty("rocksdb.num-immutable-mem-table") == 0)
+            {
+                limitBuffers(true);
                 _failure = null;
             }
 

@@ -12,6 +12,9 @@ namespace Raft.Storage.Rocks;
 /// </remarks>
 internal sealed unsafe class RocksDatabase : IDisposable
 {
+    /// <summary>Writes stall while a family has this many write buffers that wait for a flush.</summary>
+    public const int WriteBuffersMax = 3;
+
     private static readonly string[] FamilyNames = ["default", "values"];
 
     // These options never change, so all threads can share them.
@@ -36,7 +39,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
     private RocksDatabase(nint handle, nint[] families)
     {
         (_handle, _families) = (handle, families);
-        _flushRetry = new(Sum, () => FlushFamilies(BackgroundFlushOptions));
+        _flushRetry = new(Sum, () => FlushFamilies(BackgroundFlushOptions), LimitBuffers);
     }
 
     /// <summary>If set, flushes and merges that exceed a file system quota are repeated. Otherwise, they stop the database.</summary>
@@ -104,12 +107,8 @@ internal sealed unsafe class RocksDatabase : IDisposable
     public void Write(WriteBatch batch)
     {
         var error = nint.Zero;
-        lock (_flushRetry.Writing)
-        {
-            _flushRetry.ThrowIfActive();
-            NativeRocks.Write(_handle, WriteOptions, batch.Handle, ref error);
-        }
-
+        _flushRetry.ThrowIfActive();
+        NativeRocks.Write(_handle, WriteOptions, batch.Handle, ref error);
         RocksException.ThrowIf(error);
     }
 
@@ -117,7 +116,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
     public void Flush() => Flush(FlushOptions);
 
-    /// <summary>Starts flushing all previous writes, and returns immediately.</summary>
+    /// <summary>Starts flushing all previous writes, and returns immediately. Does nothing while RocksDB stalls all writes.</summary>
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
     public void StartFlush() => Flush(BackgroundFlushOptions);
 
@@ -155,7 +154,12 @@ internal sealed unsafe class RocksDatabase : IDisposable
         var pairs = settings.Split(';').Select(static setting => setting.Split('=')).ToList();
         NativeRocks.SetOptions(
             _handle, family, pairs.Count, [.. pairs.Select(static pair => pair[0])], [.. pairs.Select(static pair => pair[1])], ref error);
-        RocksException.ThrowIf(error);
+
+        // If only RocksDB's record of the options could not be written, they are in effect. Nothing reads that record.
+        if (RocksException.From(error) is { } failure && !failure.Message.Contains("persist", StringComparison.Ordinal))
+        {
+            throw failure;
+        }
     }
 
     /// <summary>Reads all blocks of all files, bypassing the cache.</summary>
@@ -330,8 +334,14 @@ internal sealed unsafe class RocksDatabase : IDisposable
             NativeRocks.Flush(_handle, options, handles, families.Length, ref error);
         }
 
-        RocksException.ThrowIf(error);
+        if (RocksException.From(error) is { IsStall: false } failure)
+        {
+            throw failure;
+        }
     }
+
+    private void LimitBuffers(bool isLimited) => Array.ForEach(
+        _families, family => SetOptions(family, $"max_write_buffer_number={(isLimited ? WriteBuffersMax : short.MaxValue)}"));
 
     /// <summary>
     /// Whether the database continues after a job has failed. A failed flush or merge has changed nothing, and RocksDB repeats an automatic

@@ -28,6 +28,9 @@ internal sealed class RocksException(string message) : IOException(message)
     /// <summary>Whether the cause is EDQUOT, whose text differs between C libraries.</summary>
     public bool IsQuotaExceeded => IsRefusal && Message.Contains("quota exceeded", StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>Whether a flush that should not wait was refused, because RocksDB stalls all writes.</summary>
+    public bool IsStall => Message.Contains("Writes have been stopped", StringComparison.Ordinal);
+
     /// <summary>Throws an exception if a call has returned an error, and frees the error message.</summary>
     public static void ThrowIf(nint error)
     {

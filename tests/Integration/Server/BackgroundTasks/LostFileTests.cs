@@ -54,6 +54,24 @@ public sealed class LostFileTests
         Assert.All(cluster.Members, static member => Assert.True(member.IsRunning, member.Process!.RecentOutput));
     }
 
+    [Fact]
+    public async Task Members_that_have_all_lost_their_stores_stay_up_although_their_next_flush_fails()
+    {
+        await using var cluster = await LocalCluster.StartAsync(size: 3, "--snapshot-count=1");
+        var kv = Kv(cluster, await cluster.WaitForLeaderAsync());
+
+        // A deletion could collide with a new file of the store.
+        cluster.Members.ForEach(static member =>
+            Directory.Move(Path.Combine(member.DataDirectory, DataDirectory.StoreName), member.DataDirectory + ".store"));
+
+        await Until.TrueAsync("all report the loss", async () =>
+        {
+            await Record.ExceptionAsync(() => kv.PutAsync(new() { Key = Key }, deadline: DateTime.UtcNow.AddSeconds(1)).ResponseAsync);
+            Assert.All(cluster.Members, static member => Assert.True(member.IsRunning, member.Process!.RecentOutput));
+            return cluster.Members.TrueForAll(static member => member.Process!.Output.Contains("has been removed", StringComparison.Ordinal));
+        });
+    }
+
     [Theory]
     [InlineData("identity")]
     [InlineData("MANIFEST-*")]

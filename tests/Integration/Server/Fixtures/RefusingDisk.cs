@@ -25,7 +25,8 @@ internal sealed class RefusingDisk : IDisposable
     }
 
     /// <summary>Fails the writes to all files whose path contains a text, from a size on.</summary>
-    public void Refuse(string name, int error, long aboveBytes = 0) => File.WriteAllText(Rule, $"{name} {aboveBytes} {error}");
+    public void Refuse(string name, int error, long aboveBytes = 0, int afterSeconds = 0) =>
+        File.WriteAllText(Rule, $"{name} {aboveBytes} {error} {afterSeconds}");
 
     public void Accept() => File.Delete(Rule);
 

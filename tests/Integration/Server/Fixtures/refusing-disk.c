@@ -18,12 +18,15 @@ static int find_refusal(int descriptor, size_t bytes)
         return 0;
     char name[64], entry[64], path[PATH_MAX] = "";
     long limit;
-    int error, fields = fscanf(rule, "%63s %ld %d", name, &limit, &error);
+    int error, seconds, fields = fscanf(rule, "%63s %ld %d %d", name, &limit, &error, &seconds);
     fclose(rule);
     snprintf(entry, sizeof entry, "/proc/self/fd/%d", descriptor);
-    if (fields != 3 || readlink(entry, path, sizeof path - 1) < 0 || !strstr(path, name))
+    if (fields != 4 || readlink(entry, path, sizeof path - 1) < 0 || !strstr(path, name))
         return 0;
-    return lseek(descriptor, 0, SEEK_CUR) + (long)bytes > limit ? error : 0;
+    if (lseek(descriptor, 0, SEEK_CUR) + (long)bytes <= limit)
+        return 0;
+    sleep(seconds);
+    return error;
 }
 
 ssize_t write(int descriptor, const void *data, size_t bytes)

@@ -36,6 +36,20 @@ public sealed class RefusingDiskTests : IDisposable
     }
 
     [Fact]
+    public async Task A_member_continues_after_a_quota_although_all_its_write_buffers_were_full()
+    {
+        await using var cluster = await _disk.StartAsync("--memory-limit=128Mi");
+        var (member, client) = (cluster.Members[0], new BulkClient(cluster.GetChannel(cluster.Members[0])));
+        await client.FillAsync("first/", 1, 500_000);
+        _disk.Refuse(".sst", RefusingDisk.QuotaExceeded, afterSeconds: 3);
+        await PutUntilAsync(client, () => member.Process!.Output.Contains("quota exceeded", StringComparison.Ordinal), valueBytes: 500_000);
+
+        _disk.Accept();
+
+        await Until.TrueAsync("a put succeeds", async () => await Record.ExceptionAsync(() => client.FillAsync("later/", 1, 1)) is null);
+    }
+
+    [Fact]
     public async Task A_member_over_its_quota_can_be_stopped()
     {
         await using var cluster = await _disk.StartAsync(FlushesOften, "--election-timeout=500");
@@ -104,7 +118,7 @@ public sealed class RefusingDiskTests : IDisposable
     }
 
     /// <summary>Writes new keys until a put has failed and a condition holds. Returns the number of acknowledged puts.</summary>
-    private static async Task<int> PutUntilAsync(BulkClient client, Func<bool> isDone)
+    private static async Task<int> PutUntilAsync(BulkClient client, Func<bool> isDone, int valueBytes = 0)
     {
         var (acknowledged, deadline) = (0, DateTime.UtcNow.AddMinutes(1));
         while (true)
@@ -112,7 +126,7 @@ public sealed class RefusingDiskTests : IDisposable
             Assert.True(DateTime.UtcNow < deadline, "The member has not reacted to the error.");
             try
             {
-                var put = new PutRequest { Key = BulkClient.Bytes($"k/{acknowledged}") };
+                var put = new PutRequest { Key = BulkClient.Bytes($"k/{acknowledged}"), Value = BulkClient.Bytes(new('v', valueBytes)) };
                 await client.Kv.PutAsync(put, deadline: DateTime.UtcNow.AddSeconds(1), cancellationToken: Stop);
                 acknowledged++;
             }
