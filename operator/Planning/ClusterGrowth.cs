@@ -1,8 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Objects;
 
 namespace Raft.Operator.Planning;
+
+internal enum GrowthState
+{
+    /// <summary>The cluster needs no additional pod.</summary>
+    None,
+    Growing,
+
+    /// <summary>The additional pods give way for now.</summary>
+    Withdrawn,
+}
 
 /// <summary>Decides whether the additional pods of a move or a scale-out may exist now. They give way to the existing members.</summary>
 /// <remarks>
@@ -19,31 +30,42 @@ internal sealed class ClusterGrowth
 
     public static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(5);
 
-    private readonly ClusterView _view;
+    private readonly ClusterFacts _facts;
+    private readonly VolumeMove _move;
+    private readonly string _image;
+    private readonly Operation _ongoing;
     private readonly List<MemberSlot> _regular;
     private readonly List<MemberSlot> _additional;
 
-    public ClusterGrowth(ClusterView view)
+    /// <param name="image">The image for new pods.</param>
+    public ClusterGrowth(ClusterFacts facts, Progress progress, VolumeMove move, string image, Operation ongoing)
     {
+        (_facts, _move, _image, _ongoing) = (facts, move, image, ongoing);
+
         // The first three members are more urgent than any restart, and a new cluster has none to give way to.
-        var wanted = view.Desired.Replicas + (view.Move.NeedsTemporaryMember ? 1 : 0);
-        var regular = view.Move.NeedsTemporaryMember || !view.MembersKnown || view.Status.Phase == Phases.Creating
-            ? view.Desired.Replicas
-            : Math.Min(wanted, Math.Max(3, view.Slots.LastOrDefault(slot => slot.Member is not null)?.Ordinal + 1 ?? 0));
-        _view = view;
-        _regular = [.. view.Slots.Where(slot => slot.Ordinal < regular)];
-        _additional = [.. view.Slots.Where(slot => slot.Ordinal >= regular && slot.Ordinal < wanted)];
-        Withdrawal = !view.MembersKnown || view.Desired.Problems.Count > 0 ? view.Status.Withdrawal
+        var wanted = facts.Desired.Replicas + (IsForMove ? 1 : 0);
+        var regular = IsForMove || !facts.MembersKnown || progress.IsCreating
+            ? facts.Desired.Replicas
+            : Math.Min(wanted, Math.Max(3, facts.Slots.LastOrDefault(slot => slot.Member is not null)?.Ordinal + 1 ?? 0));
+        _regular = [.. facts.Slots.Where(slot => slot.Ordinal < regular)];
+        _additional = [.. facts.Slots.Where(slot => slot.Ordinal >= regular && slot.Ordinal < wanted)];
+        Withdrawal = !facts.MembersKnown || facts.Desired.Problems.Count > 0 ? facts.Status.Withdrawal
             : regular < wanted ? FindWithdrawal()
             : null;
         Size = regular < wanted && (IsInForce(Withdrawal) ? CanWithdraw() : CompetesForNode()) ? regular : wanted;
-        IsWithdrawn = Size < wanted;
+        State = Size < wanted ? GrowthState.Withdrawn : regular < wanted ? GrowthState.Growing : GrowthState.None;
     }
 
-    /// <summary>The number of pods that the cluster should have now.</summary>
+    public GrowthState State { get; }
+
+    /// <summary>The number of members that the cluster should have now, including the temporary member of a move.</summary>
     public int Size { get; }
 
-    public bool IsWithdrawn { get; }
+    /// <summary><c>spec.replicas</c>, without the pods that have been withdrawn.</summary>
+    public int Replicas => Math.Min(_facts.Desired.Replicas, Size);
+
+    public Operation Operations => (State == GrowthState.Withdrawn ? Operation.Withdrawal : Operation.None)
+        | (_facts.StatefulSetReplicas != Replicas || Size != Replicas ? Operation.Resizing : Operation.None);
 
     /// <inheritdoc cref="RaftClusterStatus.Withdrawal"/>
     public WithdrawalStatus? Withdrawal { get; }
@@ -51,41 +73,41 @@ internal sealed class ClusterGrowth
     /// <summary>Why a pod could not start with the present spec and nodes, or null.</summary>
     public string? Obstacle => Withdrawal is { } latest && IsUnchangedSince(latest) ? latest.Cause : null;
 
-    private int Nodes => _view.Observation.Nodes.Count(node => node.Accepts(_view.Desired.Cluster.Spec.Placement));
+    private int Nodes => _facts.Observation.Nodes.Count(node => node.Accepts(_facts.Desired.Cluster.Spec.Placement));
 
-    /// <summary>A member whose PVC is marked for deletion cannot restart, so its move precedes the update.</summary>
-    private bool IsUpdateDue => _view.Desired is { Problems.Count: 0, Cluster.Spec.Updates.Hold: false } && !_view.Secrets.IsPending
-        && _view.Upgrade.Record?.State is not (UpgradeStates.BackingUp or UpgradeStates.Stopped)
-        && _regular.Exists(slot => slot.Pod is { } pod && pod.TemplateHash != _view.DesiredHash) && !_regular.Exists(_view.Move.IsDeleting);
+    private bool IsForMove => _move.State == MoveState.WithTemporary;
+
+    private bool IsUpdateDue => _facts.Desired.Problems.Count == 0 && Precedence.Allows(Change.Preemption, _ongoing)
+        && _regular.Exists(slot => slot.Pod is { } pod && pod.TemplateHash != TemplateHash.Of(_facts.TemplateWith(_image)));
 
     /// <summary>Whether the slot must wait for a lower one. A gap between the members could not be withdrawn.</summary>
     public bool WouldLeaveGap(MemberSlot slot) => _additional.Exists(lower => lower.Ordinal < slot.Ordinal && !lower.AwaitsIdentity);
 
     private bool IsUnchangedSince(WithdrawalStatus withdrawal) =>
-        withdrawal.Generation == _view.Desired.Cluster.Metadata.Generation && withdrawal.Nodes >= Nodes;
+        withdrawal.Generation == _facts.Desired.Cluster.Metadata.Generation && withdrawal.Nodes >= Nodes;
 
     private bool IsInForce(WithdrawalStatus? withdrawal) => withdrawal is not null && (IsUpdateDue
-        || (_view.Move.NeedsTemporaryMember && IsUnchangedSince(withdrawal) && _view.Now.UtcDateTime - withdrawal.At < RetryInterval));
+        || (IsForMove && IsUnchangedSince(withdrawal) && _facts.Now.UtcDateTime - withdrawal.At < RetryInterval));
 
     private WithdrawalStatus? FindWithdrawal()
     {
-        var previous = _view.Status.Withdrawal;
+        var previous = _facts.Status.Withdrawal;
         if (IsInForce(previous))
             return previous;
 
         // The pod of a scale-out may replace a lost member, so only an update interrupts its wait.
-        if (!_view.Move.NeedsTemporaryMember && !IsUpdateDue)
+        if (!IsForMove && !IsUpdateDue)
             return null;
         var isRetry = previous is not null && IsUnchangedSince(previous) && _additional.TrueForAll(slot => slot.Member is null);
         var patience = IsUpdateDue ? MemberSlot.StartTimeout : isRetry ? LongPatience : FirstPatience;
-        if (_additional.Concat(_regular.Where(IsDisplaced)).FirstOrDefault(slot => slot.IsStuckAt(_view.Now, patience)) is not { } stuck
+        if (_additional.Concat(_regular.Where(IsDisplaced)).FirstOrDefault(slot => slot.IsStuckAt(_facts.Now, patience)) is not { } stuck
             || !CanWithdraw())
             return isRetry ? previous : null;
         return new()
         {
             Cause = $"{stuck.Name} cannot start: {stuck.Trouble}",
-            At = _view.Now.UtcDateTime,
-            Generation = _view.Desired.Cluster.Metadata.Generation,
+            At = _facts.Now.UtcDateTime,
+            Generation = _facts.Desired.Cluster.Metadata.Generation,
             Nodes = Nodes,
         };
     }
@@ -93,22 +115,22 @@ internal sealed class ClusterGrowth
     /// <summary>Whether a pod might get the temporary member's node. A warning is about the pod's volume instead.</summary>
     private bool IsDisplaced(MemberSlot slot) => slot is { Pod.Node: null, Warning: null }
         && _additional is [{ Member: not null, Pod.Node: { } node }]
-        && _view.Observation.Nodes.All(other => other.Name != node || other.Accepts(_view.Desired.Cluster.Spec.Placement));
+        && _facts.Observation.Nodes.All(other => other.Name != node || other.Accepts(_facts.Desired.Cluster.Spec.Placement));
 
     /// <summary>A voter leaves only if a quorum of the others has all data, on volumes that will last.</summary>
-    private bool CanWithdraw() => !_view.Move.NeedsTemporaryMember ? AreEmpty()
+    private bool CanWithdraw() => !IsForMove ? AreEmpty()
         : !_additional.Exists(slot => slot.IsVoter) || Quorum.Size(_regular.Count)
-            <= _regular.Count(slot => slot.IsCurrent && (_view.Move.IsApproved || !_view.Move.IsDeleting(slot)));
+            <= _regular.Count(slot => slot.IsCurrent && (_move.IsApproved || !_facts.HasDoomedVolume(slot)));
 
     private bool AreEmpty() =>
-        _additional.TrueForAll(slot => slot.Member is null && (slot.Pod is null || slot.IsUninitialized(_view.Desired.Uid)));
+        _additional.TrueForAll(slot => slot.Member is null && (slot.Pod is null || slot.IsUninitialized(_facts.Desired.Uid)));
 
     /// <summary>A pod that had been waiting for a while before the additional ones existed has another problem.</summary>
     private bool CompetesForNode() => AreEmpty() && _regular.Exists(slot => slot.Pod switch
     {
         null => true,
         { Terminating: true } pod => pod.NodeLost != true,
-        { Node: null } pod => (_additional.Min(other => other.Pod?.CreatedAt) ?? _view.Now) - pod.CreatedAt < MemberSlot.StartTimeout,
+        { Node: null } pod => (_additional.Min(other => other.Pod?.CreatedAt) ?? _facts.Now) - pod.CreatedAt < MemberSlot.StartTimeout,
         _ => false,
     });
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Collections.Immutable;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Agents;
@@ -9,106 +8,56 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning;
 
-/// <summary>Combines the desired state with the observation. This view is the input to all rules and to the status computation.</summary>
-internal sealed class ClusterView
+/// <summary>The input to all rules and to the status: the facts, the recorded progress, and the state of each operation.</summary>
+/// <remarks>The states are computed in a fixed order. Each gets only the facts and earlier results, so none can depend on a later one.</remarks>
+internal sealed class ClusterView : ClusterFacts
 {
-    /// <summary>The reason of the conditions while <see cref="IsWaking"/> holds.</summary>
-    public const string Waking = Phases.Waking;
-
-    /// <summary>The reason of the condition Hibernated until the last pod has stopped.</summary>
-    public const string Stopping = "Stopping";
-
-    private readonly string? _restartRequest;
-
     public ClusterView(DesiredState desired, ClusterObservation observation, DateTimeOffset now, StepHistory? history = null)
+        : base(desired, observation, now)
     {
-        Desired = desired;
-        Observation = observation;
-        Now = now;
-        Status = desired.Cluster.Status ?? new RaftClusterStatus();
-        ClusterId = Planning.ClusterId.Parse(Status.ClusterId);
-        MembersKnown = observation.Members is MemberList.Known;
-        Members = observation.Members is MemberList.Known known ? known.Members : [];
-        Slots = SlotMatcher.Match(desired, observation, Members, ClusterId);
-        Leader = Slots.FirstOrDefault(slot => slot.IsLeader);
-        Deferred = new DeferredSteps(history ?? StepHistory.Empty, now);
-        Upgrade = new UpgradeView(desired.Cluster, observation, Slots);
-        _restartRequest = RestartRequest.FindLatest(desired.Cluster, observation, now);
-        Secrets = new SecretSwitch(this);
-        Move = new VolumeMove(this);
-        Growth = new ClusterGrowth(this);
+        ClusterFacts facts = this;
+        Deferred = new(history ?? StepHistory.Empty, now);
+        Progress = Progress.Of(desired.Cluster);
+
+        Sleep = Hibernation.FindState(facts, Progress);
+        Secrets = new(facts);
+        Upgrade = new(desired.Cluster, observation, Slots);
+        Move = new(facts, Progress);
+        Ongoing = (desired.Cluster.Spec.Updates.Hold ? Operation.Hold : Operation.None)
+            | Sleep.ToOperations() | Secrets.Operations | Upgrade.Operations | Move.Operations;
+
+        Growth = new(facts, Progress, Move, Upgrade.Image, Ongoing);
+        Ongoing |= Growth.Operations;
+        Ongoing |= Move.IsReadyInPlace && Precedence.Allows(Change.MoveInPlace, Ongoing) ? Operation.MoveInPlace : Operation.None;
     }
-
-    public DesiredState Desired { get; }
-
-    public ClusterObservation Observation { get; }
-
-    public DateTimeOffset Now { get; }
-
-    /// <summary>The status before this reconciliation.</summary>
-    public RaftClusterStatus Status { get; }
-
-    /// <summary>The recorded cluster ID, or null if none has been recorded yet.</summary>
-    public ClusterId? ClusterId { get; }
-
-    /// <summary>Whether this cluster had the given ID before a recovery assigned it a new ID.</summary>
-    public bool IsFormerCluster(ClusterId id) => Status.FormerClusterIds?.Contains(id.ToString()) == true;
-
-    /// <summary>
-    /// The former cluster IDs with which no member may start. The survivor's cluster ID is excluded until the new cluster has been formed,
-    /// because the survivor must be able to restart with its data, and because the recovery can still be abandoned.
-    /// </summary>
-    public IReadOnlyList<string> FencedClusterIds =>
-        Status.Recovery is { State: RecoveryStates.Fencing or RecoveryStates.Reforming, Survivor: { } survivor }
-        && !Slots.Any(slot => slot.Name == survivor.Name && (slot.Identity?.ClusterId == ClusterId || slot.Volume?.ClusterId == ClusterId))
-            ? [.. (Status.FormerClusterIds ?? []).Where(id => id != survivor.ClusterId)]
-            : [.. Status.FormerClusterIds ?? []];
-
-    /// <summary>Whether the cluster has been bootstrapped. A cluster is never bootstrapped twice.</summary>
-    public bool Bootstrapped => Status.Bootstrapped == true;
-
-    /// <inheritdoc cref="SlotMatcher.Match"/>
-    public ImmutableArray<MemberSlot> Slots { get; }
-
-    /// <summary>Whether <see cref="Members"/> was obtained from a successful linearizable read.</summary>
-    public bool MembersKnown { get; }
-
-    /// <summary>The member list, or an empty list if it is unknown.</summary>
-    public ImmutableArray<ListedMember> Members { get; }
-
-    public int VoterCount => Members.Count(member => !member.IsLearner);
-
-    public MemberSlot? Leader { get; }
 
     public DeferredSteps Deferred { get; }
 
-    public UpgradeView Upgrade { get; }
+    public Progress Progress { get; }
+
+    public SleepState Sleep { get; }
 
     public SecretSwitch Secrets { get; }
+
+    public UpgradeView Upgrade { get; }
 
     public VolumeMove Move { get; }
 
     public ClusterGrowth Growth { get; }
 
-    /// <summary>Needs a valid spec.</summary>
-    public TemplateRelease Release => field ??= new(this);
+    /// <summary>The operations to which a change may have to yield; see <see cref="Precedence"/>.</summary>
+    public Operation Ongoing { get; }
 
-    /// <summary>The number of members that the cluster should have now, including the temporary member of a move.</summary>
+    /// <summary>The last state. It is computed on demand, because it needs a valid spec.</summary>
+    public TemplateRelease Release => field ??= new(this, Upgrade, Growth, Ongoing);
+
+    /// <inheritdoc cref="ClusterGrowth.Size"/>
     public int Size => Growth.Size;
 
-    /// <summary><c>spec.replicas</c>, without the pods that have been withdrawn.</summary>
-    public int Replicas => Math.Min(Desired.Replicas, Size);
+    /// <inheritdoc cref="ClusterGrowth.Replicas"/>
+    public int Replicas => Growth.Replicas;
 
-    /// <summary>Whether the pods have been stopped because of <c>spec.hibernated</c>.</summary>
-    public bool IsParked => Desired.Cluster.Spec.Hibernated == true
-        && (Observation.StatefulSet is null ? Observation.Pods.IsEmpty : StatefulSetReplicas == 0);
-
-    /// <summary>Whether the cluster has been parked, and has not had a quorum since.</summary>
-    public bool IsWaking => !IsParked && Bootstrapped && !HasQuorum && Status.Conditions?.Any(
-        one => one is { Type: ConditionTypes.Hibernated, Reason: Stopping or Phases.Hibernated or Waking }) == true;
-
-    /// <summary>Whether a waking cluster still lacks pods. They get their former template.</summary>
-    public bool IsStartingPods => IsWaking && Observation.Warnings.IsEmpty && Observation.Pods.Length < Math.Max(1, StatefulSetReplicas);
+    public bool IsWaking => Sleep is SleepState.StartingPods or SleepState.AwaitingQuorum;
 
     /// <summary>Why Kubernetes would reject a pod with the current template, or null.</summary>
     public string? PodRejection => Observation.PodRejection is { } cause && HasCurrentTemplate ? cause : null;
@@ -116,18 +65,6 @@ internal sealed class ClusterView
     /// <summary>Whether new pods get the current template.</summary>
     public bool HasCurrentTemplate =>
         Desired.Problems.Count == 0 && TemplateHash.Of(Observation.StatefulSet?.Spec?.Template) == TemplateHash.Of(Release.Template);
-
-    /// <summary>Whether the cluster rejects writes that add data.</summary>
-    public bool HasNoSpaceAlarm => Leader?.Identity?.Status?.HasNoSpaceAlarm == true;
-
-    /// <inheritdoc cref="MemberReport.AreVolumesFull"/>
-    public bool AreVolumesFull => Leader?.Identity?.Status?.AreVolumesFull == true;
-
-    /// <summary>The leader's report. Null without a leader, and in an ordinary cluster.</summary>
-    public StandbyView? Standby => Leader?.Identity?.Status?.Standby;
-
-    /// <summary>The leader's report or, without a leader, the last one.</summary>
-    public FollowStatus? StandbyStatus => Leader is null ? Status.Standby : Standby?.Status;
 
     /// <summary>The agent of a standby starts during the import, so that it takes over before the source can compact.</summary>
     public bool NeedsFollowAgent => Desired.Cluster.Spec.Bootstrap?.Follow is not null
@@ -137,20 +74,8 @@ internal sealed class ClusterView
     public AgentDeploymentView? OwnFollowAgent =>
         Observation.Bootstrap.FollowAgent is { } agent && agent.OwnerUid == Desired.Uid ? agent : null;
 
-    /// <inheritdoc cref="MemberReport.CorruptMembers"/>
-    public IEnumerable<MemberId?> CorruptMembers => Leader?.Identity?.Status?.CorruptMembers ?? [];
-
-    public int HealthyVoters => Slots.Count(slot => slot is { IsVoter: true, Healthy: true });
-
     /// <summary>Whether all desired members are healthy voters that have caught up.</summary>
-    public bool IsComplete =>
-        Slots.All(slot => slot.Ordinal >= Replicas || slot is { IsVoter: true, Healthy: true, CaughtUp: true });
-
-    public bool HasQuorum =>
-        MembersKnown && Leader is not null && Slots.Count(slot => slot is { IsVoter: true, Working: true }) >= Quorum.Size(VoterCount);
-
-    /// <summary>The StatefulSet's desired replica count.</summary>
-    public int StatefulSetReplicas => Observation.StatefulSetReplicas;
+    public bool IsComplete => Slots.All(slot => slot.Ordinal >= Replicas || slot.IsCurrent);
 
     /// <summary>The desired pod template, including requested restarts.</summary>
     public V1PodTemplateSpec Template => TemplateWith(Upgrade.Image);
@@ -162,33 +87,8 @@ internal sealed class ClusterView
         Desired.Problems.Count == 0 && IsComplete && Slots.All(slot => slot.Pod is null || slot.Pod.TemplateHash == DesiredHash);
 
     /// <summary>Whether a rolling update may proceed: either it is already in progress, or the rollout limit allows it to start.</summary>
-    public bool CanUpdatePods => Observation.CanStartRollout || Rollout.IsActive(Status);
-
-    public V1PodTemplateSpec TemplateWith(string? image) => Desired.TemplateRestartedAt(_restartRequest, image);
-
-    public MemberSlot? FindSlot(int ordinal) => Slots.FirstOrDefault(slot => slot.Ordinal == ordinal);
+    public bool CanUpdatePods => Observation.CanStartRollout || Progress.IsRolling;
 
     /// <summary>Whether the pod was created from an outdated template.</summary>
     public bool IsOutdated(MemberSlot slot) => Release.IsOutdated(slot);
-
-    /// <summary>
-    /// Whether the volume contains the data of a member that has been removed. While the member list is unknown, the members in the
-    /// previous status count as current.
-    /// </summary>
-    public bool HasStaleVolume(MemberSlot slot) => slot.Volume?.MemberId is { } id
-        && (MembersKnown
-            ? Members.All(member => member.Id != id)
-            : Status.Members is { } previous && previous.Any(member => member.Id is not null)
-                && previous.All(member => member.Id != id.ToString()));
-
-    /// <summary>Whether the cluster has a quorum and would keep it if this voter were removed.</summary>
-    public bool CanRemove(MemberSlot voter) =>
-        HasQuorum && VoterCount > 1 && HealthyVotersWithout(voter) >= Quorum.Size(VoterCount - 1);
-
-    /// <summary>Whether the cluster has a quorum and would keep it while this voter restarts.</summary>
-    public bool CanRestart(MemberSlot voter) => HasQuorum && HealthyVotersWithout(voter) >= Quorum.Size(VoterCount);
-
-    /// <summary>Returns the number of healthy voters other than the given one.</summary>
-    public int HealthyVotersWithout(MemberSlot excluded) =>
-        Slots.Count(slot => slot is { IsVoter: true, Healthy: true } && slot.Ordinal != excluded.Ordinal);
 }

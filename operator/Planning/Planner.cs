@@ -142,7 +142,7 @@ internal static class Planner
                 return new Plan(rule.Name, step, StatusReport.Create(view, rule, step))
                 {
                     History = view.Deferred.Remaining(step),
-                    AwaitsFreeNode = PlacementRule.AwaitsFreeNode(desired.Cluster),
+                    AwaitsFreeNode = view.Progress.AwaitsFreeNode,
                     UntilRestart = RestartRequest.TimeUntil(desired.Cluster, now),
                 };
             }

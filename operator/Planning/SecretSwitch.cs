@@ -16,20 +16,20 @@ internal sealed class SecretSwitch
 {
     private const string Remedy = "revert spec.tls, issue the certificates from the CAs in use, or park the cluster to switch";
 
-    private readonly ClusterView _view;
+    private readonly ClusterFacts _facts;
     private readonly CertificateNames _used;
     private readonly CertificateNames _requested;
     private readonly bool _replacesExpired;
 
-    public SecretSwitch(ClusterView view)
+    public SecretSwitch(ClusterFacts facts)
     {
-        var cluster = view.Desired.Cluster;
-        (_view, _used, _requested) = (view, CertificateNames.Of(cluster), CertificateNames.InSpec(cluster));
+        var cluster = facts.Desired.Cluster;
+        (_facts, _used, _requested) = (facts, CertificateNames.Of(cluster), CertificateNames.InSpec(cluster));
         IsPending = cluster.Spec.Tls.Enabled && _used != _requested;
-        if (!IsPending || view.Desired.Problems.Count > 0)
+        if (!IsPending || facts.Desired.Problems.Count > 0)
             return;
 
-        var hasMembers = view.Bootstrapped && !view.Observation.Pods.IsEmpty;
+        var hasMembers = facts.Bootstrapped && !facts.Observation.Pods.IsEmpty;
         MissingSecret = hasMembers ? _requested.Leaves.FirstOrDefault(name => Find(name) is null) : null;
         if (hasMembers && MissingSecret is null)
         {
@@ -44,6 +44,8 @@ internal sealed class SecretSwitch
     /// <summary>Whether the spec names other Secrets than those in use.</summary>
     public bool IsPending { get; }
 
+    public Operation Operations => IsPending ? Operation.SecretSwitch : Operation.None;
+
     /// <summary>Whether <see cref="Record"/> replaces the Secrets. The next reconciliation then uses the new ones.</summary>
     public bool IsAccepted { get; }
 
@@ -53,7 +55,7 @@ internal sealed class SecretSwitch
     public string? Refusal { get; }
 
     /// <summary>Why the user's Secrets in use have stopped working together, which a change of their contents can cause.</summary>
-    public string? Mismatch => !_view.MembersKnown && !_view.Observation.Pods.IsEmpty && !_used.IssuedByOperator
+    public string? Mismatch => !_facts.MembersKnown && !_facts.Observation.Pods.IsEmpty && !_used.IssuedByOperator
         && FindDistrust(_used, _used) is { } distrust
             ? $"{distrust}; reissue the certificates from one CA"
             : null;
@@ -63,8 +65,8 @@ internal sealed class SecretSwitch
     {
         get
         {
-            if (_view.Desired.Problems.Count > 0 || !_view.Desired.Cluster.Spec.Tls.Enabled)
-                return _view.Status.Secrets;
+            if (_facts.Desired.Problems.Count > 0 || !_facts.Desired.Cluster.Spec.Tls.Enabled)
+                return _facts.Status.Secrets;
             var names = IsAccepted ? _requested : _used;
             return new()
             {
@@ -78,8 +80,8 @@ internal sealed class SecretSwitch
     }
 
     /// <summary>The members that still run with expired Secrets, which have been replaced.</summary>
-    public IEnumerable<MemberSlot> ExpiredMembers => _view.Slots.Where(slot =>
-        _view.Status.Secrets?.ReplacesExpired == true && slot.Pod?.Secrets is { } mounted && mounted != (_used.Server, _used.Peer));
+    public IEnumerable<MemberSlot> ExpiredMembers => _facts.Slots.Where(slot =>
+        _facts.Status.Secrets?.ReplacesExpired == true && slot.Pod?.Secrets is { } mounted && mounted != (_used.Server, _used.Peer));
 
     /// <summary>Whether the certificate of a client would be accepted on the peer port, where it has full access.</summary>
     public bool ExposesPeerPort => !_used.IssuedByOperator && (Find(_used.Peer), Find(_used.Client)) is ({ } peer, { } client)
@@ -87,12 +89,12 @@ internal sealed class SecretSwitch
         && IsAllowedAsPeer(client);
 
     private SecretView? Find(string name) =>
-        _view.Observation.Secrets.FirstOrDefault(secret => secret.Name == name && secret.Certificate is not null);
+        _facts.Observation.Secrets.FirstOrDefault(secret => secret.Name == name && secret.Certificate is not null);
 
     private bool IsAllowedAsPeer(SecretView secret) =>
-        ServerFlags.AllowsPeer(_view.Desired.Cluster.Spec, secret.CommonName, secret.Certificate!.SubjectNames);
+        ServerFlags.AllowsPeer(_facts.Desired.Cluster.Spec, secret.CommonName, secret.Certificate!.SubjectNames);
 
-    private bool IsExpired(string name) => Find(name)?.ExpiresAt <= _view.Now;
+    private bool IsExpired(string name) => Find(name)?.ExpiresAt <= _facts.Now;
 
     private string? FindDefect() =>
         _requested.Leaves.FirstOrDefault(IsExpired) is { } name ? $"the certificate in secret {name}, or its CA, has expired; renew it"

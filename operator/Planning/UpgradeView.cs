@@ -40,6 +40,14 @@ internal sealed class UpgradeView
     /// <summary>Whether only a canary may run <see cref="Image"/>.</summary>
     public bool IsUnverified => Record?.State is UpgradeStates.Verifying or UpgradeStates.Stopped;
 
+    public Operation Operations => Record?.State switch
+    {
+        UpgradeStates.BackingUp => Operation.UpgradeBackup,
+        UpgradeStates.Verifying => Operation.Verification,
+        UpgradeStates.Stopped => Operation.StoppedUpgrade,
+        _ => Operation.None,
+    };
+
     /// <summary>The image that all members ran most recently.</summary>
     public string CurrentImage { get; }
 

@@ -28,7 +28,7 @@ internal sealed class NodeReader(IKubernetes kubernetes, TimeProvider time) : ID
 
     public Task<ImmutableArray<NodeView>> ReadAsync(RaftCluster cluster, IEnumerable<PodView> pods, CancellationToken cancellationToken) =>
         ReadAsync(
-            PlacementRule.AwaitsFreeNode(cluster) || VolumeMove.HasBegun(cluster)
+            Progress.Of(cluster) is { HasMoveBegun: true } or { AwaitsFreeNode: true }
                 || pods.Any(pod => pod.Node is { } name && _nodes.All(node => node.Name != name)),
             cancellationToken);
 

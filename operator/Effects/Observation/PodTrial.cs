@@ -32,7 +32,7 @@ internal sealed class PodTrial(IKubernetes kubernetes, TimeProvider time)
     {
         var (set, now) = (observation.StatefulSet, time.GetUtcNow());
         var hash = TemplateHash.Of(set?.Spec?.Template);
-        var mayRestart = VolumeMove.HasBegun(cluster) || PlacementRule.AwaitsFreeNode(cluster);
+        var mayRestart = Progress.Of(cluster) is { HasMoveBegun: true } or { AwaitsFreeNode: true };
         if (set is null || observation.Pods.LastOrDefault(pod => mayRestart || pod.TemplateHash != hash || pod.ReplacementRequested)
             is not { } next)
         {

@@ -45,7 +45,7 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
             var isStatusNew = KubernetesJson.Serialize(cluster.Status) != KubernetesJson.Serialize(plan.Status);
             cluster.Status = plan.Status;
             var view = new ClusterView(desired, predicted.Observe(), now);
-            move ??= view.Move.IsInPlace ? InPlace : view.Move.NeedsTemporaryMember ? "WithTemporaryMember" : null;
+            move ??= view.Move.State switch { MoveState.InPlace => InPlace, MoveState.WithTemporary => "WithTemporaryMember", _ => null };
             if (plan.Step is Step.ScaleStatefulSet scale && scale.Replicas > objects.Pods.Length && LacksNodes(view, scale.Replicas))
             {
                 return End(scale.Replicas > desired.Replicas

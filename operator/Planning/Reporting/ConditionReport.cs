@@ -110,7 +110,7 @@ internal static class ConditionReport
         // During a move, the temporary member makes up for the one that is moving.
         var isCovered = view.Move.IsActive && view.HealthyVoters >= view.Desired.Replicas;
         var incomplete = view.Slots.Where(slot => slot.Ordinal < view.Desired.Replicas && !(isCovered && IsJoining(slot))
-            && slot is not { IsVoter: true, Healthy: true, CaughtUp: true }).ToList();
+            && !slot.IsCurrent).ToList();
         var stuck = incomplete.FirstOrDefault(slot => HasPersistentProblem(view, slot));
         var creatingSince = Previous(view, ConditionTypes.Degraded)?.LastTransitionTime is { } time ? Utc(time) : view.Now;
         var isComplete = view.Bootstrapped && quorumProblem is null && incomplete.Count == 0;
@@ -136,8 +136,8 @@ internal static class ConditionReport
             return new Finding(true, "MemberSick", sick + CountHealthy(view));
         if (incomplete.Count == 0)
             return new Finding(false, "AllHealthy", CountHealthy(view));
-        if (stuck is null && Previous(view, ConditionTypes.Degraded)?.Reason == ClusterView.Waking && HibernationReport.IsRecent(view))
-            return new Finding(false, ClusterView.Waking, CountHealthy(view));
+        if (stuck is null && Previous(view, ConditionTypes.Degraded)?.Reason == Phases.Waking && HibernationReport.IsRecent(view))
+            return new Finding(false, Phases.Waking, CountHealthy(view));
         return stuck is not null
             ? new Finding(true, "PodTrouble", $"{stuck.Name}: {stuck.Trouble}; {CountHealthy(view)}")
             : new Finding(true, MemberUnhealthy, $"{incomplete[0].Name} is not a healthy voting member; {CountHealthy(view)}");

@@ -58,7 +58,7 @@ internal static class EventReport
         // Backups and schedules publish their own events.
         if (condition.Type is BackupConditionTypes.BackedUp or BackupConditionTypes.Archiving)
             return false;
-        if (condition.Status == "Unknown" || condition.Reason is ConditionReport.Creating or Phases.Hibernated or ClusterView.Waking)
+        if (condition.Status == "Unknown" || condition.Reason is ConditionReport.Creating or Phases.Hibernated or Phases.Waking)
             return false;
         return IsDesired(condition)
             ? previous is { Status: not "Unknown" } && (!IsDesired(previous) || previous.Reason == ConditionReport.Creating)

@@ -31,15 +31,15 @@ internal static class HibernationReport
     /// <summary>Returns the Hibernated condition, or null if the cluster has never been asked to park.</summary>
     public static Finding? Create(ClusterView view) => view switch
     {
-        { IsParked: true, Observation.Pods.IsEmpty: false } => new(false, ClusterView.Stopping, "the pods are stopping"),
+        { IsParked: true, Observation.Pods.IsEmpty: false } => new(false, Progress.Stopping, "the pods are stopping"),
         { IsParked: true } =>
             new(true, Phases.Hibernated, $"the pods are stopped; {FindLoss(view) ?? "the volumes and the Secrets remain"}"),
         { Desired.Cluster.Spec.Hibernated: true } => HibernationRule.FindObstacle(view) is { } obstacle
             ? new(false, Pending, $"the pods stop once {obstacle}")
-            : new(false, ClusterView.Stopping, "the pods stop once the operator can act"),
+            : new(false, Progress.Stopping, "the pods stop once the operator can act"),
         { IsWaking: true } when !HasQuorumOfVolumes(view) =>
-            new(false, ClusterView.Waking, $"too few volumes remain{ListLostClaims(view)}"),
-        { IsWaking: true } => new(false, ClusterView.Waking, "the members are starting"),
+            new(false, Phases.Waking, $"too few volumes remain{ListLostClaims(view)}"),
+        { IsWaking: true } => new(false, Phases.Waking, "the members are starting"),
         _ => Previous(view) is null ? null : new(false, "Awake", "spec.hibernated is not true"),
     };
 
@@ -55,7 +55,7 @@ internal static class HibernationReport
             return new(false, Phases.Hibernated, "spec.hibernated is true");
         return view.IsWaking && HasQuorumOfVolumes(view) && !view.Slots.Any(slot => slot.Pod is { Problem: not null, Node: not null })
             && IsRecent(view)
-                ? new(false, ClusterView.Waking, "the members are starting")
+                ? new(false, Phases.Waking, "the members are starting")
                 : null;
     }
 

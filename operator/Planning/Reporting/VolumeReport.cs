@@ -47,10 +47,10 @@ internal static class VolumeReport
         }
 
         if (move.Fallback is { Class: var name })
-            return new(true, VolumeMove.UsingPreviousClass, $"the new class has provided no volume, so a missing member gets class {name}");
+            return new(true, Progress.UsingPreviousClass, $"the new class has provided no volume, so a missing member gets class {name}");
         if (!view.MembersKnown)
             return new(true, Phases.Moving, $"the move continues once the cluster {(view.IsParked ? "is awake" : "has a quorum")}");
-        var offer = move is { NeedsTemporaryMember: true, IsApproved: false } ? VolumeMove.OfferInPlace(view.Desired.Cluster) : "";
+        var offer = move is { State: MoveState.WithTemporary, IsApproved: false } ? VolumeMove.OfferInPlace(view.Desired.Cluster) : "";
         if (view.Growth.Obstacle is { } cause)
             return new(true, CannotStart, $"the move rests, and tries again every few minutes, because {cause}{offer}");
         if (view.Slots.FirstOrDefault(slot => CannotJoin(view, slot)) is { } stuck)
@@ -62,7 +62,7 @@ internal static class VolumeReport
     }
 
     public static Finding Deleting(ClusterView view) =>
-        string.Join(", ", view.Slots.Where(view.Move.IsDeleting).Select(slot => slot.Volume!.Name)) is { Length: > 0 } claims
+        string.Join(", ", view.Slots.Where(view.HasDoomedVolume).Select(slot => slot.Volume!.Name)) is { Length: > 0 } claims
             ? new(true, "MarkedForDeletion", $"{claims} will be deleted as soon as the pod ends; do not delete or evict that pod until the "
                 + "operator has moved its member to a new volume")
             : new(false, "NotMarked", "no member's PVC is marked for deletion");

@@ -11,7 +11,7 @@ internal static class ClaimRule
     public static Step? ReplaceTemplate(ClusterView view)
     {
         if (view.Observation.StatefulSet is not { } existing || StatefulSetBuilder.FindClaimTemplate(existing) is not { } template
-            || ClaimSettings.Of(existing) is not { } current || !view.Move.IsAccepted || view.IsStartingPods)
+            || ClaimSettings.Of(existing) is not { } current || !view.Move.IsAccepted || view.Sleep == SleepState.StartingPods)
             return null;
 
         var desired = view.Desired;

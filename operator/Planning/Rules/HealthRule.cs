@@ -9,8 +9,7 @@ internal static class HealthRule
 {
     public static Step? Decide(ClusterView view)
     {
-        var unhealthy = view.Slots.FirstOrDefault(slot => slot.Ordinal < view.Replicas
-            && slot is not { IsVoter: true, Healthy: true, CaughtUp: true });
+        var unhealthy = view.Slots.FirstOrDefault(slot => slot.Ordinal < view.Replicas && !slot.IsCurrent);
         return unhealthy is null ? null : WaitFor(view, unhealthy);
     }
 

@@ -22,7 +22,7 @@ internal static class HibernationRule
 
     /// <summary>Returns what must happen before the pods may stop, or null.</summary>
     public static string? FindObstacle(ClusterView view) =>
-        view.Slots.FirstOrDefault(view.Move.IsDeleting) is { } slot ? $"{slot.Name} has left its PVC, which is marked for deletion"
+        view.Slots.FirstOrDefault(view.HasDoomedVolume) is { } slot ? $"{slot.Name} has left its PVC, which is marked for deletion"
         : view.Status.Mirroring == true ? "the migration from etcd has had its cutover"
         : view.NeedsFollowAgent || view.OwnFollowAgent is not null
             ? "the standby has been promoted, or spec.bootstrap.follow has been removed"

@@ -41,7 +41,7 @@ internal static class ObjectRule
     {
         var isChanging = view.Members.Any(member => member.IsLearner)
             || (view.MembersKnown && view.VoterCount == 2 && view.Desired.Replicas != 2)
-            || view.Slots.Count(view.Move.IsDeleting) > Quorum.Tolerance(Math.Max(1, view.VoterCount));
+            || view.Slots.Count(view.HasDoomedVolume) > Quorum.Tolerance(Math.Max(1, view.VoterCount));
         if (isChanging)
             return 0;
         var voters = view.VoterCount > 0 ? Math.Min(view.VoterCount, view.Desired.Replicas) : view.Desired.Replicas;

@@ -17,9 +17,6 @@ internal static class PlacementRule
     /// <summary>A member that stays, for example because of a local volume, is not restarted again for this long.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromHours(6);
 
-    public static bool AwaitsFreeNode(RaftCluster cluster) => cluster.Spec.Placement?.Rebalance == true
-        && cluster.Status?.Conditions?.Any(condition => condition is { Type: ConditionTypes.QuorumAtRisk, Status: "True" }) == true;
-
     public static CrowdedDomain? FindCrowded(ClusterView view)
     {
         var zones = view.Observation.Nodes.Where(node => node.IsSelectedBy(view.Desired.Cluster.Spec.Placement)).Select(node => node.Zone);
@@ -36,7 +33,7 @@ internal static class PlacementRule
     public static Step? Rebalance(ClusterView view)
     {
         var spec = view.Desired.Cluster.Spec;
-        if (!AwaitsFreeNode(view.Desired.Cluster) || spec.Updates.Hold || !view.IsRolledOut || FindCrowded(view) is not { } crowded)
+        if (!view.Progress.AwaitsFreeNode || spec.Updates.Hold || !view.IsRolledOut || FindCrowded(view) is not { } crowded)
             return null;
 
         var members = Group(view, crowded.IsZone);
@@ -75,7 +72,7 @@ internal static class PlacementRule
         var (previous, now) = (view.Status.RebalancedAt, view.Now.UtcDateTime);
         if (restartsMember && !(now - previous < RetryInterval))
             return now.AddSeconds(-1); // creation times have whole seconds
-        return AwaitsFreeNode(view.Desired.Cluster) ? previous : null;
+        return view.Progress.AwaitsFreeNode ? previous : null;
     }
 
     private static ILookup<string?, MemberSlot> Group(ClusterView view, bool isZone) =>

@@ -19,5 +19,5 @@ internal static class RestartGuard
 
     /// <summary>Only a member that already fails may lose its volume, and only if the others have a quorum without it.</summary>
     public static bool WouldLoseData(ClusterView view, MemberSlot slot) =>
-        view.Move.IsDeleting(slot) && (slot.Serving || !view.CanRestart(slot));
+        view.HasDoomedVolume(slot) && (slot.Serving || !view.CanRestart(slot));
 }

@@ -59,11 +59,8 @@ internal static class RollingUpdateRule
     /// Returns the polling interval for a cluster that is waiting to start its update. The interval grows with the time spent waiting,
     /// because a long wait indicates that many clusters are polling.
     /// </summary>
-    private static TimeSpan QueueInterval(ClusterView view)
-    {
-        var outdated = view.Status.Conditions?.FirstOrDefault(condition => condition is { Type: ConditionTypes.UpToDate, Status: "False" });
-        return view.Now.UtcDateTime - outdated?.LastTransitionTime > LongQueueTime ? RequeueIntervals.Long : RequeueIntervals.Medium;
-    }
+    private static TimeSpan QueueInterval(ClusterView view) =>
+        view.Now.UtcDateTime - view.Progress.OutdatedSince > LongQueueTime ? RequeueIntervals.Long : RequeueIntervals.Medium;
 
     private static MemberSlot? FindUnhealthyMember(ClusterView view) => view.Slots.FirstOrDefault(
         slot => slot.Ordinal < view.Replicas && slot is not { Healthy: true, CaughtUp: true });

@@ -16,7 +16,9 @@ internal static class ScaleInRule
         {
             var last = view.Desired.Names.Pod(view.StatefulSetReplicas - 1);
             return new Step.ScaleStatefulSet(
-                view.Growth.IsWithdrawn ? $"withdrawing {last} for now, so that it blocks no member" : $"{last} is no longer a member",
+                view.Growth.State == GrowthState.Withdrawn
+                    ? $"withdrawing {last} for now, so that it blocks no member"
+                    : $"{last} is no longer a member",
                 statefulSet.Metadata.Name, statefulSet.Metadata.Uid, remainingPods);
         }
 

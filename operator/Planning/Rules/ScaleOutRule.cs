@@ -22,7 +22,7 @@ internal static class ScaleOutRule
                     RequeueIntervals.Long);
             }
 
-            var reason = view.Move.NeedsTemporaryMember
+            var reason = view.Move.State == MoveState.WithTemporary
                 ? $"starting {view.Desired.Names.Pod(replicas - 1)} as a temporary member for the move"
                 : $"scaling to {replicas} members";
             var grow = RemoveEarlierClaim(view)

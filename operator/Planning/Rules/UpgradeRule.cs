@@ -141,5 +141,5 @@ internal static class UpgradeRule
 
     /// <summary>A member must leave a PVC that is marked for deletion, however long a backup or a hash takes.</summary>
     private static Step.Wait? WaitUnlessUrgent(ClusterView view, string reason, TimeSpan interval) =>
-        view.Move.IsActive && view.Slots.Any(view.Move.IsDeleting) ? null : new(reason, interval);
+        view.Move.IsActive && view.Slots.Any(view.HasDoomedVolume) ? null : new(reason, interval);
 }

@@ -15,9 +15,9 @@ internal static class VolumeMoveRule
     {
         if (view.Move is { IsActive: false } or { Leaving: [] })
             return null;
-        if (!VolumeMove.HasBegun(view.Desired.Cluster) || !view.Move.IsTemplateCurrent)
+        if (view.Move.State == MoveState.Announced || !view.Move.IsTemplateCurrent)
             return new Step.Wait("the move begins", RequeueIntervals.Short);
-        if (view.Size <= view.Desired.Replicas && !view.Move.RunsInPlace)
+        if (view.Size <= view.Desired.Replicas && !view.Ongoing.HasFlag(Operation.MoveInPlace))
             return null;
         if (view.PodRejection is { } cause)
             return new Step.Wait($"no member moves, because Kubernetes would reject its next pod: {cause}", RequeueIntervals.Medium);
@@ -25,10 +25,11 @@ internal static class VolumeMoveRule
         // Only a temporary member on a new volume proves that such volumes work. Next, an unhealthy member may be the reason for the move.
         var next = view.Move.Leaving
             .MaxBy(slot => (slot.Ordinal == view.Desired.Replicas, !slot.IsCurrent, !slot.IsLeader, slot.Ordinal))!;
-        var needed = view.Slots.Where(slot => slot.Ordinal < view.Size && (view.Move.IsInPlace || slot.Ordinal != next.Ordinal));
+        var isInPlace = view.Move.State == MoveState.InPlace;
+        var needed = view.Slots.Where(slot => slot.Ordinal < view.Size && (isInPlace || slot.Ordinal != next.Ordinal));
         if (needed.FirstOrDefault(slot => !slot.IsCurrent) is { } other)
-            return view.Move.IsInPlace ? null : HealthRule.WaitFor(view, other);
-        if (view.Move.IsInPlace && view.Observation.Nodes
+            return isInPlace ? null : HealthRule.WaitFor(view, other);
+        if (isInPlace && view.Observation.Nodes
             .Any(node => node.Name == next.Pod!.Node && !node.Accepts(view.Desired.Cluster.Spec.Placement)))
             return null;
         if (!next.IsLeader)
@@ -43,8 +44,8 @@ internal static class VolumeMoveRule
     public static Step? ManageTrial(ClusterView view)
     {
         var (cluster, move, trial) = (view.Desired.Cluster, view.Move, view.Observation.VolumeTrial);
-        var isNeeded = move is { IsInPlace: true, Leaving: not [], IsAccepted: true, IsTemplateCurrent: true, HasNewVolume: false }
-            && view.VoterCount == view.Desired.Replicas;
+        var isNeeded = move is { State: MoveState.InPlace, Leaving: not [], IsAccepted: true, IsTemplateCurrent: true }
+            && !move.HasNewVolume && view.VoterCount == view.Desired.Replicas;
         if (trial.PodUid is { } uid && !(isNeeded && trial.Approval == VolumeMove.ApprovalFor(cluster)))
             return new Step.EndVolumeTrial("deleting the pod that has tried a new volume", uid);
         if (isNeeded && view.IsComplete && trial is { PodUid: null, HasPassed: false })
@@ -64,8 +65,9 @@ internal static class VolumeMoveRule
     public static Step? Wait(ClusterView view) => view.Move switch
     {
         { IsActive: false } or { Leaving: [] } => null,
-        { RunsInPlace: true } => new Step.Wait("the move in place waits until the members' nodes accept pods", RequeueIntervals.Medium),
-        { IsInPlace: true } => new Step.Wait("the move in place waits for the trial of a new volume", RequeueIntervals.Short),
+        _ when view.Ongoing.HasFlag(Operation.MoveInPlace) =>
+            new Step.Wait("the move in place waits until the members' nodes accept pods", RequeueIntervals.Medium),
+        { State: MoveState.InPlace } => new Step.Wait("the move in place waits for the trial of a new volume", RequeueIntervals.Short),
         _ => new Step.Wait("the move waits for its temporary member", RequeueIntervals.Medium),
     };
 

@@ -67,7 +67,7 @@ internal sealed record ClusterSummary(
         foreach (var condition in (status.Conditions ?? []).OrderBy(one => one.Type != ConditionTypes.UpgradeBlocked))
         {
             var isExpected = (status.Phase == Phases.Creating && condition.Reason is ConditionReport.Creating)
-                || condition.Reason is Phases.Hibernated or ClusterView.Waking;
+                || condition.Reason is Phases.Hibernated or Phases.Waking;
             if (!isExpected && Remedies.Find(condition) is { } remedy)
                 yield return new(condition.Reason ?? condition.Type, condition.Message, remedy);
         }

@@ -133,11 +133,11 @@ public sealed class RollingUpdateTests
         var builder = Cluster(1).WithOutdatedPods(0);
         builder.Cluster.Status = builder.Plan().Status;
 
-        Assert.True(Rollout.IsActive(builder.WithPod(0, _ => null).Plan().Status));
-        Assert.True(Rollout.IsActive(builder.WithUnreachableMember(0, "ImagePullBackOff").Plan().Status));
+        Assert.True(Progress.Of(TestResources.Cluster(), builder.WithPod(0, _ => null).Plan().Status).IsRolling);
+        Assert.True(Progress.Of(TestResources.Cluster(), builder.WithUnreachableMember(0, "ImagePullBackOff").Plan().Status).IsRolling);
 
         builder.Cluster.Spec.Updates.Hold = true;
-        Assert.False(Rollout.IsActive(builder.Plan().Status));
+        Assert.False(Progress.Of(TestResources.Cluster(), builder.Plan().Status).IsRolling);
 
         builder.Cluster.Spec.Updates.Hold = false;
         builder.WithStatus(0).WithPod(0, pod => pod with { Ready = true, Problem = null });
@@ -153,7 +153,7 @@ public sealed class RollingUpdateTests
 
         Assert.All(
             [conflicting, invalid, Cluster().WithUnknownMemberList(), Cluster().WithUnreachableMember(2, "Unschedulable")],
-            builder => Assert.False(Rollout.IsActive(builder.WithOutdatedPods(0, 1, 2).Plan().Status)));
+            builder => Assert.False(Progress.Of(TestResources.Cluster(), builder.WithOutdatedPods(0, 1, 2).Plan().Status).IsRolling));
     }
 
     [Fact]

@@ -127,7 +127,7 @@ internal sealed class OperatorSimulation
             Objects = [.. Kubernetes.Objects],
             Secrets = [.. Secrets],
             Comparison = Kubernetes.Now - _comparison?.StartedAt >= HashDuration ? _comparison! with { Verdict = Verdict } : _comparison,
-            VolumeTrial = VolumeMove.HasBegun(Cluster) ? _trial : new(),
+            VolumeTrial = Progress.Of(Cluster).HasMoveBegun ? _trial : new(),
             Warnings = pods.Where(pod => Kubernetes.Claims.GetValueOrDefault(pod.Ordinal)?.CanBind == false)
                 .ToImmutableDictionary(pod => pod.Ordinal, _ => "check the storage class"),
             Nodes = [.. Kubernetes.Scheduler.Nodes.Select(node => node.View())],
