@@ -32,12 +32,19 @@ internal static class StorageClassReader
             completed.Add(found is null ? volume : volume with
             {
                 Expandable = found.AllowVolumeExpansion == true,
-                HasDefaultClass = isUnnamed && found.GetAnnotation("storageclass.kubernetes.io/is-default-class") == "true",
+                HasDefaultClass = isUnnamed && IsDefault(found),
             });
         }
 
         return completed.ToImmutable();
     }
+
+    public static async Task<bool> IsDefaultAsync(IKubernetes kubernetes, string name, CancellationToken cancellationToken) =>
+        await ReadAsync(kubernetes, name, cancellationToken).ConfigureAwait(false) is { } found && IsDefault(found);
+
+    /// <summary>Kubernetes still honours the beta annotation.</summary>
+    private static bool IsDefault(V1StorageClass found) => found.GetAnnotation("storageclass.kubernetes.io/is-default-class") == "true"
+        || found.GetAnnotation("storageclass.beta.kubernetes.io/is-default-class") == "true";
 
     /// <summary>Returns an empty class if there is none with this name, and null without the permission to read it.</summary>
     private static async Task<V1StorageClass?> ReadAsync(IKubernetes kubernetes, string? name, CancellationToken cancellationToken)

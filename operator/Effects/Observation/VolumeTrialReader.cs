@@ -44,9 +44,14 @@ internal sealed class VolumeTrialReader(IKubernetesClient kubernetes, TimeProvid
             var wanted = ClaimSettings.Of(cluster);
             var volumes = await kubernetes.ApiClient.CoreV1
                 .ListPersistentVolumeAsync(resourceVersion: "0", cancellationToken: cancellationToken).ConfigureAwait(false);
-            return volumes.Items.Any(one => one is { Status.Phase: "Available", Spec: { ClaimRef: null, VolumeMode: not "Block" } spec }
-                && (spec.StorageClassName ?? "") == wanted.Class && spec.AccessModes.Contains("ReadWriteOnce")
-                && spec.Capacity["storage"].ToDecimal() >= wanted.Bytes);
+            var classes = volumes.Items
+                .Where(one => one is { Status.Phase: "Available", Spec: { ClaimRef: null, VolumeMode: not "Block" } spec }
+                    && spec.AccessModes.Contains("ReadWriteOnce") && spec.Capacity["storage"].ToDecimal() >= wanted.Bytes)
+                .Select(one => one.Spec.StorageClassName ?? "").Distinct();
+            if (cluster.Spec.Storage.StorageClassName is not null)
+                return classes.Contains(wanted.Class);
+            var areDefault = classes.Select(name => StorageClassReader.IsDefaultAsync(kubernetes.ApiClient, name, cancellationToken));
+            return (await Task.WhenAll(areDefault).ConfigureAwait(false)).Contains(true);
         }
         catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Forbidden)
         {

@@ -43,6 +43,41 @@ internal static class PodPlacement
     }
 
     /// <summary>
+    /// Replaces the default constraint for zones with a preferred anti-affinity. The scheduler applies no soft constraint at all to a node
+    /// that lacks the label of one of them, whereas an anti-affinity treats such a node as a zone of its own.
+    /// </summary>
+    public static V1PodTemplateSpec WithPreference(V1PodTemplateSpec template, RaftCluster cluster)
+    {
+        if (!HasDefaultSpread(cluster))
+            return template;
+        var affinity = template.Spec.Affinity ?? new();
+        var apart = affinity.PodAntiAffinity ?? new();
+        apart = apart with
+        {
+            PreferredDuringSchedulingIgnoredDuringExecution =
+                [.. apart.PreferredDuringSchedulingIgnoredDuringExecution ?? [], Avoid(HostLabel), Avoid(ZoneLabel)],
+        };
+        return template with
+        {
+            Spec = template.Spec with
+            {
+                Affinity = affinity with { PodAntiAffinity = apart },
+                TopologySpreadConstraints = [.. template.Spec.TopologySpreadConstraints.Where(one => one.TopologyKey != ZoneLabel)],
+            },
+        };
+
+        V1WeightedPodAffinityTerm Avoid(string key) =>
+            new() { Weight = 100, PodAffinityTerm = new() { TopologyKey = key, LabelSelector = Members(cluster) } };
+    }
+
+    /// <summary>Undoes <see cref="WithPreference"/> while the StatefulSet has the same template from operator 0.5.0 or earlier.</summary>
+    public static V1PodTemplateSpec WithSpreadOf(V1PodTemplateSpec template, V1PodTemplateSpec? existing, RaftCluster cluster) =>
+        HasDefaultSpread(cluster) && TemplateHash.Of(existing) == TemplateHash.Of(template)
+        && ConstrainsZones(existing) && !ConstrainsZones(template)
+            ? template with { Spec = template.Spec with { Affinity = Affinity(cluster), TopologySpreadConstraints = Spread(cluster) } }
+            : template;
+
+    /// <summary>
     /// Makes the spread rules ignore the temporary member of a move, or count all pods again if it is null. Otherwise, the member that
     /// shares its zone would find all zones equally full, and could leave that zone for good.
     /// </summary>
@@ -67,6 +102,12 @@ internal static class PodPlacement
 
         return copy;
     }
+
+    private static bool HasDefaultSpread(RaftCluster cluster) =>
+        cluster.Spec.Placement is null or { TopologySpreadConstraints: null, RequireSpread: null };
+
+    private static bool ConstrainsZones(V1PodTemplateSpec? template) =>
+        template?.Spec?.TopologySpreadConstraints?.Any(constraint => constraint.TopologyKey == ZoneLabel) == true;
 
     private static V1LabelSelector Members(RaftCluster cluster) => new() { MatchLabels = Labels.Selector(ClusterNames.Of(cluster)) };
 }

@@ -38,8 +38,8 @@ internal static class PodTemplateBuilder
             template.Metadata.Annotations[Labels.RestartedAt] = restartRequest;
         template.Metadata.Annotations[Labels.TemplateHash] = Hash(template);
 
-        // Keeps a learner out of the client Service. It follows the hash, so that the pods from operator 0.4.0 stay current.
-        return WithReadyPath(template, $"{ReadyPath}?voter");
+        // These follow the hash, so that the pods of earlier operators stay current. The probe keeps a learner out of the client Service.
+        return PodPlacement.WithPreference(WithReadyPath(template, $"{ReadyPath}?voter"), cluster);
     }
 
     public static V1Container? FindServer(V1PodTemplateSpec? template) =>

@@ -55,7 +55,9 @@ internal static class RiskReport
         return new Finding(
             true, crowded.IsZone ? "MajorityInOneZone" : "MajorityOnOneNode",
             $"the loss of {crowded} would cost the quorum, because it runs {string.Join(", ", crowded.Slots.Select(slot => slot.Name))}; "
-            + "set spec.placement.rebalance or spec.placement.requireSpread, and see the RaftQuorumAtRisk runbook");
+            + "set spec.placement.rebalance or spec.placement.requireSpread. If a volume ties its member there, as a local one does, run "
+            + $"`kubectl raft replace {(crowded.Slots.LastOrDefault(slot => !slot.IsLeader) ?? crowded.Slots[0]).Name}`; see the "
+            + "RaftQuorumAtRisk runbook");
     }
 
     private static Finding? StuckSteps(StepHistory history)

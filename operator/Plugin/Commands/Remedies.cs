@@ -28,7 +28,7 @@ internal static class Remedies
         [(ConditionTypes.ObjectsOwned, "False")] = $"delete the object, or annotate it with {Labels.AdoptBy}",
         [(ConditionTypes.StorageResized, "False")] = "check that the storage class can expand volumes, or move to another class",
         [(ConditionTypes.UpgradeBlocked, "True")] = "follow the message, or set the previous spec.version again",
-        [(ConditionTypes.QuorumAtRisk, "True")] = "add nodes, and set spec.placement.rebalance or requireSpread",
+        [(ConditionTypes.QuorumAtRisk, "True")] = "add a node if none is free, and follow the message",
         [(ConditionTypes.StepFailing, "True")] = "remove the cause; the operator then repeats the step",
         [(ConditionTypes.EarlierBackups, "True")] = "if you need that data, create a RaftCluster with spec.bootstrap.backup",
         [(BackupConditionTypes.BackedUp, "False")] = "find the cause with `kubectl raft backups`, then use `kubectl raft backup`",

@@ -19,7 +19,10 @@ cluster_problems() {
 kind_layout() {
   local zone
   printf 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\nnodes:\n- role: control-plane\n'
-  for zone in 1 2 3; do printf -- '- role: worker\n  labels: {topology.kubernetes.io/zone: zone%s}\n' "$zone"; done
+  for zone in 1 2 3; do
+    echo '- role: worker'
+    [ "${ZONES:-}" = 0 ] || echo "  labels: {topology.kubernetes.io/zone: zone$zone}"
+  done
 }
 
 cluster_exists() { kind get clusters 2> /dev/null | grep -x "$cluster_name" > /dev/null; }

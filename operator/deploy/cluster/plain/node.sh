@@ -13,7 +13,8 @@ containerd_socket() { echo "$state/node$1/containerd.sock"; }
 enter() { echo nsenter --net="/run/netns/$(namespace "$1")" --mount="/proc/$(process_of "node$1-mounts")/ns/mnt"; }
 
 node_up() {
-  local number=$1 name=node$1
+  local number=$1 name=node$1 labels=
+  [ "${ZONES:-}" = 0 ] || labels=topology.kubernetes.io/zone=zone$number
   is_running "$name-kubelet" || progress "starting $name"
   mkdir -p "$(node_folder "$number")"/{containerd,kubelet,cni,pod-logs}
   node_network_up "$number"
@@ -26,7 +27,7 @@ node_up() {
   # shellcheck disable=SC2046
   start "$name-kubelet" $(enter "$number") "$binaries/kubelet" \
     --kubeconfig="$state/$name.kubeconfig" --config="$(node_folder "$number")/kubelet.yaml" --root-dir="$(node_folder "$number")/kubelet" \
-    --hostname-override="$name" --node-ip="$(node_address "$number")" --node-labels="topology.kubernetes.io/zone=zone$number" \
+    --hostname-override="$name" --node-ip="$(node_address "$number")" --node-labels="$labels" \
     --container-runtime-endpoint="unix://$(containerd_socket "$number")"
   # shellcheck disable=SC2046
   start "$name-proxy" $(enter "$number") "$binaries/kube-proxy" --config="$(node_folder "$number")/proxy.yaml"
