@@ -124,6 +124,8 @@ podLabels: {}
 podAnnotations: {}
 # Additions to the pods, for example {containers: [{name: raft, env: [{name: TZ, value: UTC}]}]}.
 podSpec: {}
+# Pods of a standby's agent, a mirror, or a rollback without a store: resources, nodeSelector, tolerations, labels and annotations.
+agentPod: {}
 # PriorityClass of the pods.
 priorityClassName: ""
 

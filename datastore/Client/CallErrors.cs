@@ -73,6 +73,8 @@ public static class CallErrors
     public static string? DescribeConnection(this RpcException error) => error.Status.DebugException?.GetBaseException() switch
     {
         SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "the member does not listen yet, or has stopped",
+        SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData } =>
+            "the lookup of its host name has failed",
         HttpIOException or ObjectDisposedException or SocketException { SocketErrorCode: SocketError.ConnectionReset } =>
             "the member has closed the connection",
         OperationCanceledException or TimeoutException => "the member has not responded in time",

@@ -43,6 +43,7 @@ if (!LogWriter.TryInstall(options.LogOutputs))
 }
 
 var exit = new ProcessExit(options);
+using var earlySignals = exit.EndOnSignal();
 ExceptionHandling.SetUnhandledExceptionHandler(exit.Abort);
 
 if (options.UsesPortableFiles)
@@ -78,7 +79,7 @@ try
 {
     ExistingData.Check(options);
     await using var app = ServerApplication.Build(options, startLogger);
-    await ServeAsync(app, options, exit);
+    await ServeAsync(app, options, exit, earlySignals);
 }
 catch (Exception error)
 {
@@ -87,7 +88,7 @@ catch (Exception error)
 
 return exit.Code;
 
-static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessExit exit)
+static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessExit exit, IDisposable earlySignals)
 {
     var host = exit.Host = app.Services.GetRequiredService<MemberHost>();
     host.Failed = error => exit.Begin(error, hasStarted: true);
@@ -110,6 +111,7 @@ static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessE
         await host.StartAsync(CancellationToken.None);
         await app.Services.GetRequiredService<ForcedCluster>().RunAtStartAsync();
         await app.StartAsync();
+        earlySignals.Dispose();
         await app.WaitForShutdownAsync();
 
         // The application stops if one of these fails, but does not throw.

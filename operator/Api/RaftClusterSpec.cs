@@ -107,6 +107,11 @@ public sealed class RaftClusterSpec
     [Description("Name of the PriorityClass for the member pods.")]
     public string? PriorityClassName { get; set; }
 
+    [Description(
+        "Settings for the agent's pods that use no RaftBackupStore: those of a standby, a mirror, and a rollback from the history. The "
+        + "other pods have the settings of their store.")]
+    public AgentPodSpec? AgentPod { get; set; }
+
     [Description("Stops all pods, and keeps the volumes, the identity and the Secrets. Backups and alerts rest until it is false again.")]
     public bool? Hibernated { get; set; }
 

@@ -39,6 +39,7 @@ internal static partial class SpecValidator
         if (!StorageSize().IsMatch(spec.Storage.Size))
             problems.Add($"spec.storage.size is invalid: expected a size such as 8Gi, got '{spec.Storage.Size}'");
         problems.AddRange(ResourceValidator.Validate("spec.resources", spec.Resources));
+        problems.AddRange(ResourceValidator.Validate("spec.agentPod.resources", spec.AgentPod?.Resources));
 
         if (spec.ClientService is { NodePort: not null, Type: "ClusterIP" })
             problems.Add(ClientServiceSpec.NodePortNeedsType);

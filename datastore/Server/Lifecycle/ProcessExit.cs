@@ -67,6 +67,12 @@ internal sealed class ProcessExit(ServerOptions options)
         return true;
     }
 
+    /// <summary>
+    /// Ends the process at once if it gets SIGTERM before the result is disposed. The host listens for signals only once the member runs,
+    /// and until then, process 1 of a container would ignore them.
+    /// </summary>
+    public IDisposable EndOnSignal() => PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => End());
+
     [DllImport("libc", EntryPoint = "_exit")]
     private static extern void ExitAtOnce(int code);
 

@@ -25,6 +25,22 @@ internal static class AgentBuilder
         Requests = new Dictionary<string, string> { ["cpu"] = "50m", ["memory"] = "128Mi" },
     };
 
+    /// <summary>Adds the limits for CPU and memory that are missing, as a ResourceQuota may demand. None is below its request.</summary>
+    public static ResourceRequirementsSpec WithLimits(ResourceRequirementsSpec? given, string cpu, string memory)
+    {
+        given ??= DefaultResources;
+        var limits = given.Limits?.ToDictionary() ?? [];
+        foreach (var (name, least) in ((string, string)[])[("cpu", cpu), ("memory", memory)])
+        {
+            var requested = given.Requests?.AsReadOnly().GetValueOrDefault(name) ?? least;
+            limits.TryAdd(name, new[] { least, requested }.MaxBy(text => new ResourceQuantity(text).ToDecimal())!);
+        }
+
+        return new() { Requests = given.Requests, Limits = limits };
+    }
+
+    public static bool HasLimits(V1PodTemplateSpec? template) => template?.Spec?.Containers is [{ Resources.Limits.Count: > 0 }, ..];
+
     /// <summary>Builds a Job that makes one attempt. The operator decides whether to retry.</summary>
     public static V1Job Job(AgentWorkload workload, AgentImage image)
     {
@@ -83,12 +99,13 @@ internal static class AgentBuilder
     private static V1PodTemplateSpec Template(AgentWorkload workload, AgentImage image, string restartPolicy)
     {
         var (labels, annotations) = (LabelsOf(workload), new Dictionary<string, string>());
+        AgentPodSpec?[] given = [workload.Pod, workload.Destination?.Spec.Pod];
         foreach (var claim in AgentMounts.Claims(workload))
             labels[AgentNames.ClaimLabel(claim)] = "mounted";
-        foreach (var (key, value) in workload.StoreSpecs.SelectMany(store => store.Pod?.Labels?.ToList() ?? []))
+        foreach (var (key, value) in given.SelectMany(pod => pod?.Labels?.ToList() ?? []))
             labels.TryAdd(key, value);
         labels.Remove(Labels.Cluster);
-        foreach (var (key, value) in workload.StoreSpecs.SelectMany(store => store.Pod?.Annotations?.ToList() ?? []))
+        foreach (var (key, value) in given.SelectMany(pod => pod?.Annotations?.ToList() ?? []))
             annotations.TryAdd(key, value);
         annotations[AgentNames.OwnerAnnotation] = AgentNames.OwnerKey(workload.Owner);
 
@@ -103,7 +120,7 @@ internal static class AgentBuilder
 
     private static V1PodSpec PodSpec(AgentWorkload workload, AgentImage image)
     {
-        var (settings, cluster) = (workload.Store?.Spec.Pod, workload.Cluster?.Spec);
+        var (settings, cluster) = (workload.Pod, workload.Cluster?.Spec);
         // All pods of a store need the same user and group IDs, because they share the files on its volume.
         return new V1PodSpec
         {
@@ -148,7 +165,7 @@ internal static class AgentBuilder
     {
         // The kubelet expands $(NAME) and $$ in environment variables. Escape the dollar sign in the JSON to prevent this.
         var task = AgentProtocol.Encode(workload.Work).Replace("$", @"\u0024", StringComparison.Ordinal);
-        var resources = workload.Capacity?.Resources ?? workload.Store?.Spec.Pod?.Resources ?? DefaultResources;
+        var resources = workload.Capacity?.Resources ?? workload.Pod?.Resources ?? DefaultResources;
         var ownNamespace = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = "metadata.namespace" };
         return new V1Container
         {

@@ -18,6 +18,8 @@ internal sealed record AgentDeploymentView(string Name, string Uid)
     /// <summary>The reason why no pod is running, if Kubernetes reports one.</summary>
     public AgentProblem? StartProblem { get; init; }
 
+    public bool HasLimits { get; init; }
+
     public static AgentDeploymentView From(V1Deployment deployment, IEnumerable<AgentPod> pods)
     {
         var hash = deployment.GetAnnotation(Labels.TemplateHash);
@@ -29,8 +31,9 @@ internal sealed record AgentDeploymentView(string Name, string Uid)
         {
             OwnerUid = deployment.GetController()?.Uid,
             TemplateHash = hash,
+            HasLimits = AgentBuilder.HasLimits(deployment.Spec?.Template),
             PodIp = pod?.FindContainer()?.State?.Running is null ? null : pod.Status?.PodIP,
-            StartProblem = rejected is null ? pod?.FindStartProblem() : new AgentProblem("PodNotCreated", rejected.Message),
+            StartProblem = rejected is null ? pod?.FindStartProblem() : new AgentProblem(AgentProblem.PodNotCreated, rejected.Message),
         };
     }
 

@@ -38,6 +38,8 @@ internal sealed record AgentJobView(string Name, string Uid)
     /// <summary>The pod's IP address, or null if the agent is not running.</summary>
     public string? PodIp { get; init; }
 
+    public bool HasLimits { get; init; }
+
     public bool Succeeded => Result is { Failure: null };
 
     /// <summary>Selects the pod that determines the Job's outcome. Before Kubernetes 1.26, a Job can replace a deleted pod.</summary>
@@ -55,6 +57,7 @@ internal sealed record AgentJobView(string Name, string Uid)
             OwnerUid = job.GetController()?.Uid,
             TemplateHash = job.GetAnnotation(Labels.TemplateHash),
             CreatedAt = createdAt,
+            HasLimits = AgentBuilder.HasLimits(job.Spec?.Template),
             Terminating = job.DeletionTimestamp() is not null,
             IsRestorable = job.GetLabel(AgentNames.NoBackupLabel) is null,
             Result = result,
@@ -94,7 +97,7 @@ internal sealed record AgentJobView(string Name, string Uid)
 
     private static AgentProblem DescribeSlowStart(V1Job job, AgentPod? pod) => pod is null
         ? new AgentProblem(
-            "PodNotCreated",
+            AgentProblem.PodNotCreated,
             $"Job {job.Name()} has no pod; check its events for a missing service account, a quota or an admission policy")
         : new AgentProblem("PodNotStarted", $"pod {pod.Name()} has not started; check its events for a volume that cannot be mounted");
 }

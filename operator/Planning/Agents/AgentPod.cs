@@ -9,6 +9,8 @@ namespace Raft.Operator.Planning.Agents;
 /// <param name="Reason">One word in CamelCase: an <see cref="AgentFailureReason"/>, or a reason that concerns the pod.</param>
 internal sealed record AgentProblem(string Reason, string Message)
 {
+    public const string PodNotCreated = "PodNotCreated";
+
     public static AgentProblem Of(AgentFailure failure) => new(failure.Reason.ToString(), failure.Message);
 }
 

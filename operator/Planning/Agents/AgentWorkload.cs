@@ -32,8 +32,11 @@ internal sealed record AgentWorkload(IKubernetesObject<V1ObjectMeta> Owner, stri
     /// <summary>Additional Secrets, each of which is mounted at <see cref="AgentMounts.Secret"/>.</summary>
     public IReadOnlyList<string> Secrets { get; init; } = [];
 
+    /// <summary>The pod settings of the store or, without one, of the cluster.</summary>
+    public AgentPodSpec? Pod => Store is null ? Cluster?.Spec.AgentPod : Store.Spec.Pod;
+
     /// <summary>The user and group IDs, or null for the default ones.</summary>
-    public SecurityContextSpec? Ids => Store is null ? Cluster?.Spec.SecurityContext : Store.Spec.Pod?.SecurityContext;
+    public SecurityContextSpec? Ids => Pod?.SecurityContext ?? (Store is null ? Cluster?.Spec.SecurityContext : null);
 
     /// <summary>Overrides the resources and limits the size of <see cref="AgentMounts.Scratch"/>.</summary>
     public VerificationPodSpec? Capacity { get; init; }

@@ -25,7 +25,8 @@ internal static class BootstrapWorkloads
         var rootUser = view.Observation.Secrets.FirstOrDefault(secret => secret.Name == CertificateNames.Of(cluster).Client)?.CommonName;
         if (RestoreSource.IsImport(cluster))
         {
-            var follow = Follow(cluster);
+            var keepsNoLimits = observed.Job is { HasLimits: false, Failure: null, StartProblem: not { Reason: AgentProblem.PodNotCreated } };
+            var follow = Follow(cluster, keepsNoLimits);
             var import = new ImportTask((FollowTask)follow.Work, member, clusterId.Value, memberId.Value, AgentMounts.Scratch)
             {
                 StatusUrl = AgentBuilder.StatusUrl,
@@ -61,7 +62,9 @@ internal static class BootstrapWorkloads
         };
     }
 
-    public static AgentWorkload Follow(RaftCluster cluster)
+    /// <summary>The agent streams the import, and spools to disk what exceeds its queue, so its memory does not grow with the store.</summary>
+    /// <param name="keepsNoLimits">Whether the pod of an earlier operator runs without limits. It then gets no default ones.</param>
+    public static AgentWorkload Follow(RaftCluster cluster, bool keepsNoLimits)
     {
         var spec = cluster.Spec.Bootstrap!.Follow!;
         var (tls, user) = (spec.TlsSecretRef?.Name, spec.UserSecretRef?.Name);
@@ -71,6 +74,9 @@ internal static class BootstrapWorkloads
         };
         return new AgentWorkload(cluster, ClusterNames.Of(cluster).FollowDeployment, task)
         {
+            Capacity = keepsNoLimits || cluster.Spec.AgentPod?.Resources is not null
+                ? null
+                : new() { Resources = AgentBuilder.WithLimits(given: null, cpu: "2", memory: "1Gi") },
             Cluster = cluster,
             Secrets = [.. AgentMounts.ClientSecrets(cluster), .. new[] { tls, user }.OfType<string>()],
         };

@@ -36,7 +36,8 @@ internal static class StandbyRule
         if (own is not null && view.StandbyStatus.IsPromoting() && view.Standby is null or { HasAgent: true, IsUnwatched: false })
             return null;
 
-        var desired = AgentBuilder.Deployment(BootstrapWorkloads.Follow(cluster), image);
+        var keepsNoLimits = own is { HasLimits: false, StartProblem: not { Reason: AgentProblem.PodNotCreated } };
+        var desired = AgentBuilder.Deployment(BootstrapWorkloads.Follow(cluster, keepsNoLimits), image);
         return own?.Matches(desired) == true ? null : new StandbyStep.ApplyFollowAgent("running the agent for the source", desired);
     }
 

@@ -35,12 +35,13 @@ internal sealed class RollbackRule() : JobRule<RollbackView, RaftRollbackStatus>
             StatusUrl = AgentBuilder.StatusUrl,
         };
         var needsLimits = view.Status.NeedsLimits == true;
+        var pod = store is null ? cluster.Spec.AgentPod : store.Spec.Pod;
         var trigger = $"{view.Owner.Generation()}{(needsLimits ? " with limits" : "")}";
         yield return new DueJob(store?.Name() ?? "", trigger, name => new(view.Owner, name, task)
         {
             Store = store,
             Cluster = cluster,
-            Capacity = needsLimits ? new() { VolumeSize = spec.Pod?.VolumeSize, Resources = WithLimits(view) } : spec.Pod,
+            Capacity = needsLimits ? new() { VolumeSize = spec.Pod?.VolumeSize, Resources = WithLimits(view, pod) } : spec.Pod,
             Secrets = AgentMounts.ClientSecrets(cluster),
         });
     }
@@ -81,16 +82,6 @@ internal sealed class RollbackRule() : JobRule<RollbackView, RaftRollbackStatus>
     }
 
     /// <summary>Adds the missing limits. They are small, so that they fit into the rest of a quota.</summary>
-    private static ResourceRequirementsSpec WithLimits(RollbackView view)
-    {
-        var given = view.Spec.Pod?.Resources ?? view.Store?.Spec.Pod?.Resources ?? AgentBuilder.DefaultResources;
-        var limits = given.Limits?.ToDictionary() ?? [];
-        foreach (var (name, least) in ((string, string)[])[("cpu", "500m"), ("memory", "512Mi")])
-        {
-            var requested = given.Requests?.AsReadOnly().GetValueOrDefault(name) ?? least;
-            limits.TryAdd(name, new[] { least, requested }.MaxBy(text => new ResourceQuantity(text).ToDecimal())!);
-        }
-
-        return new() { Requests = given.Requests, Limits = limits };
-    }
+    private static ResourceRequirementsSpec WithLimits(RollbackView view, AgentPodSpec? pod) =>
+        AgentBuilder.WithLimits(view.Spec.Pod?.Resources ?? pod?.Resources, cpu: "500m", memory: "512Mi");
 }
