@@ -27,7 +27,7 @@ public sealed class BootstrapSpec
 
     [Description(
         "Makes the cluster a standby of etcd or of another RaftCluster, until `kubectl raft promote`. Removing the field only stops "
-        + "the agent, and changing it never imports again.")]
+        + "the agent, and changing it never imports again. A new RaftCluster continues from the retained volumes of such a standby.")]
     public FollowSpec? Follow { get; set; }
 }
 

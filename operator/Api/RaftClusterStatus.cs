@@ -306,6 +306,9 @@ public static class ConditionTypes
     /// <summary>The peer port accepts the certificates of clients. Absent until this first happens.</summary>
     public const string PeerPortExposed = "PeerPortExposed";
 
+    /// <summary>A field of the spec has no effect in the present state. Absent until this first happens.</summary>
+    public const string FieldIgnored = "FieldIgnored";
+
     /// <summary>A new cluster was not restored, although backups exist under its name. Absent for other clusters.</summary>
     public const string EarlierBackups = "EarlierBackups";
 }

@@ -67,9 +67,12 @@ internal sealed class ClusterView : ClusterFacts
         Desired.Problems.Count == 0 && TemplateHash.Of(Observation.StatefulSet?.Spec?.Template) == TemplateHash.Of(Release.Template);
 
     /// <summary>The agent of a standby starts during the import, so that it takes over before the source can compact.</summary>
-    public bool NeedsFollowAgent => Desired.Cluster.Spec.Bootstrap?.Follow is not null
+    public bool NeedsFollowAgent => Desired.Cluster.Spec.Bootstrap?.Follow is not null && !RestsAgent
         && (StandbyStatus.IsStandby() || (!Bootstrapped && ClusterId is not null)
             || (Leader is null && Status.Standby is null && OwnFollowAgent is not null));
+
+    /// <summary>Whether the source may be frozen, or is about to be. Only the agent ends a promotion, and releases the source.</summary>
+    public bool IsPromotionOpen => StandbyStatus.IsPromoting() || StandbyStatus.IsReleasePending();
 
     public AgentDeploymentView? OwnFollowAgent =>
         Observation.Bootstrap.FollowAgent is { } agent && agent.OwnerUid == Desired.Uid ? agent : null;
@@ -88,6 +91,9 @@ internal sealed class ClusterView : ClusterFacts
 
     /// <summary>Whether a rolling update may proceed: either it is already in progress, or the rollout limit allows it to start.</summary>
     public bool CanUpdatePods => Observation.CanStartRollout || Progress.IsRolling;
+
+    /// <summary>The agent stops before the members are parked, so that it begins no promotion without them.</summary>
+    private bool RestsAgent => Desired.Cluster.Spec.Hibernated == true && Bootstrapped && !IsPromotionOpen;
 
     /// <summary>Whether the pod was created from an outdated template.</summary>
     public bool IsOutdated(MemberSlot slot) => Release.IsOutdated(slot);

@@ -64,6 +64,9 @@ internal static class Labels
     /// <summary>PVC annotation: the size that the operator has last requested; see <c>ClaimSettings</c>.</summary>
     public const string StorageBytes = "raft.io/storage-bytes";
 
+    /// <summary>PVC annotation: a <see cref="Observation.StandbyRecord"/>.</summary>
+    public const string Standby = "raft.io/standby";
+
     /// <summary>PVC annotation: indicates that the persistent volume will be retained when the PVC is deleted.</summary>
     public const string Retained = "raft.io/retained";
 

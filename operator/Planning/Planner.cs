@@ -71,6 +71,8 @@ internal static class Planner
         new("first member", Barrier: static view => Dependencies.Blocks(view, Work.Bootstrap),
         [
             new("stuck pod", StuckPodRule.ReplaceOutdatedPod, Phases.Updating, Dependencies.CanReplacePods),
+            new("volume metadata", StandbyRecordRule.Decide),
+            new("existing data", StandbyRecordRule.AwaitConfirmation),
             new("promotion", StandbyRule.Promote),
             new("standby", StandbyRule.RunAgent),
             new("restore", RestoreRule.Decide),

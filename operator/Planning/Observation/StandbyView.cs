@@ -4,7 +4,7 @@ using Raft.Operator.Api;
 
 namespace Raft.Operator.Planning.Observation;
 
-/// <summary>The replicated state of a standby or of its frozen source. The operator never records it, so it cannot contradict it.</summary>
+/// <summary>The replicated state of a standby or of its frozen source. The operator reads it from the members each time.</summary>
 internal sealed record StandbyView(FollowStatus Status)
 {
     /// <summary>Whether an agent has reported recently.</summary>

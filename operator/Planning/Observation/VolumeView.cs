@@ -42,6 +42,8 @@ internal sealed record VolumeView
     /// <inheritdoc cref="Labels.Verification"/>
     public string? Verification { get; init; }
 
+    public StandbyRecord? Standby { get; init; }
+
     public ResourceQuantity? Requested { get; init; }
 
     /// <summary>Actual size of the volume, or null if the PVC is not bound.</summary>
@@ -96,6 +98,7 @@ internal sealed record VolumeView
             Retained = claim.GetAnnotation(Labels.Retained) is not null,
             Joining = claim.GetAnnotation(Labels.Joining) is not null,
             Verification = claim.GetAnnotation(Labels.Verification),
+            Standby = StandbyRecord.Parse(claim.GetAnnotation(Labels.Standby)),
             Requested = claim.Spec?.Resources?.Requests?.TryGetValue("storage", out var requested) == true ? requested : null,
             Capacity = claim.Status?.Capacity?.TryGetValue("storage", out var capacity) == true ? capacity : null,
             StorageClass = claim.Spec?.StorageClassName,

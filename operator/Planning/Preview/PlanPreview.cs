@@ -25,6 +25,9 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
     /// <summary>How the members move to new volumes: InPlace or WithTemporaryMember. Null if they do not.</summary>
     public string? Move { get; init; }
 
+    /// <summary>Fields of the spec that have no effect now, and other consequences that no step shows. Null if there are none.</summary>
+    public IReadOnlyList<string>? Notes { get; init; }
+
     public int Restarts => Steps.Count(step => step.Action == nameof(Step.DeletePod));
 
     public int LeadershipTransfers => Steps.Count(step => step.Action == nameof(Step.MoveLeader));
@@ -72,7 +75,24 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
 
         return End("further steps depend on the result of the last one");
 
-        PlanPreview End(string? obstacle) => new(steps, lowest, obstacle) { Move = move };
+        PlanPreview End(string? obstacle) => new(steps, lowest, obstacle) { Move = move, Notes = FindNotes(cluster) };
+    }
+
+    private static List<string>? FindNotes(RaftCluster cluster)
+    {
+        var (ignored, sleep) = (Read(ConditionTypes.FieldIgnored), Read(ConditionTypes.Hibernated));
+        string?[] notes =
+        [
+            ignored?.Status == true ? ignored.Message : null,
+            sleep?.Reason == HibernationReport.Pending ? $"spec.hibernated has no effect yet: {sleep.Message}" : null,
+            sleep?.Status == true && cluster.Status.Standby.IsStandby() ? $"the standby stops following; {StandbyReport.HistoryWarning}" : null,
+            cluster.Spec.Auth?.Enabled is not null && cluster.Status.Standby.RejectsWrites()
+                ? "spec.auth has no effect while the cluster rejects writes"
+                : null,
+        ];
+        return notes.OfType<string>().ToList() is [_, ..] found ? found : null;
+
+        Finding? Read(string type) => Finding.Read(cluster.Status.Conditions, type);
     }
 
     private static bool LacksNodes(ClusterView view, int pods) =>

@@ -82,6 +82,9 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
             case Step.AdoptVolumeClaim adopt:
                 Change(adopt.Name, volume => volume with { ClusterUid = cluster.Uid(), OwnerUid = adopt.Owned ? cluster.Uid() : null });
                 break;
+            case Step.UpdateClaimMetadata update when update.Change.Annotations.TryGetValue(Labels.Standby, out var record):
+                Change(update.Name, volume => volume with { Standby = StandbyRecord.Parse(record) });
+                break;
             case Step.UpdateClaimMetadata update when update.Change.Annotations.TryGetValue(Labels.StorageBytes, out var bytes):
                 var (name, size) = (update.Change.Annotations[Labels.StorageClass], long.Parse(bytes!, CultureInfo.InvariantCulture));
                 Change(update.Name, volume => volume with { GivenClass = name, GivenBytes = size });
@@ -143,6 +146,7 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
 
         var version = cluster.Status.ClusterVersion ?? MemberReport.InitialVersion;
         var report = new MemberReport(_members[_leader].Id, Term: 1, CommitIndex: 1, AppliedIndex: 1, StoreBytes: storeBytes);
+        report = report with { Standby = cluster.Status.Standby is { } standby ? new(standby) { HasAgent = true } : null };
         return new MemberProbe.Initialized(clusterId, id, Status: report with { ClusterVersion = version, MaxClusterVersion = version });
     }
 }

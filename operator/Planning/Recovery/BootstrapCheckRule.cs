@@ -13,22 +13,32 @@ internal static class BootstrapCheckRule
     /// Waits if the cluster would start from retained volumes instead of <c>spec.bootstrap</c>. This check runs before the StatefulSet is
     /// created, so the old data is never served, and no pod blocks the deletion of the PVCs.
     /// </summary>
-    public static Step? ExistingData(ClusterView view) => WaitFor(FindExistingData(view));
+    /// <remarks>Pods exist only if they have contradicted the record on their volumes, or if the spec has changed since their start.</remarks>
+    public static Step? ExistingData(ClusterView view) => FindExistingData(view) is not { } problem ? null
+        : view.Observation.StatefulSet is { Spec.Replicas: > 0 } set && StandbyRecordRule.Judge(view) == RetainedStandby.Refused
+            ? new Step.Hibernate("stopping all pods, because their cluster accepts writes", set.Metadata.Name, set.Metadata.Uid)
+            : WaitFor(problem);
 
     public static Step? Authorization(ClusterView view) => WaitFor(FindMissingRole(view));
 
     public static AgentProblem? FindExistingData(ClusterView view)
     {
         if (view.ClusterId is not null || view.Desired.Cluster.Spec.Bootstrap is null or { Backup.Optional: true }
-            || HistoryRule.HasBootstrapped(view))
+            || HistoryRule.HasBootstrapped(view) || StandbyRecordRule.Judge(view) is RetainedStandby.Accepted or RetainedStandby.Unconfirmed)
             return null;
         var names = view.Desired.Names;
         var used = view.Slots.FirstOrDefault(
             slot => slot.Volume?.MemberId is null ? slot.Identity is not null : slot.Volume.ClusterUid != view.Desired.Uid);
-        return used is null ? null : new(
+        if (used is null)
+            return null;
+        var serve = $"kubectl patch -n {names.Namespace} raftcluster {names.Cluster} --type=merge -p '{{\"spec\":{{\"bootstrap\":null}}}}'";
+        var keep = view.Desired.Cluster.Spec.Bootstrap.Follow is null
+            ? $"To keep its data, remove spec.bootstrap or use another name for the RaftCluster. To start from it, run: {serve}."
+            : "It is not known to be frozen, or a standby of this source, so it may accept writes. To keep its data, use another name for "
+                + $"the RaftCluster. Only if no other cluster has replaced it, remove spec.bootstrap to start from it: {serve}.";
+        return new(
             "ExistingData",
-            $"PVC {names.Claim(used.Ordinal)} was used by an earlier cluster. To keep its data, remove spec.bootstrap or use "
-            + "another name for the RaftCluster. To discard its data, run: "
+            $"PVC {names.Claim(used.Ordinal)} was used by an earlier cluster. {keep} To discard its data, run: "
             + $"kubectl delete pvc,pod -n {names.Namespace} -l {Labels.Cluster}={names.Cluster}");
     }
 

@@ -24,9 +24,8 @@ internal static class StandbyRule
         var (cluster, observed, own) = (view.Desired.Cluster, view.Observation.Bootstrap, view.OwnFollowAgent);
         if (!view.NeedsFollowAgent)
         {
-            // Only the agent ends a promotion, and releases the source.
-            var isBusy = view.StandbyStatus.IsPromoting() || view.StandbyStatus.IsReleasePending();
-            return own is null || isBusy ? null : new StandbyStep.DeleteFollowAgent("the cluster has no source to follow", own.Uid);
+            var reason = cluster.Spec.Hibernated == true ? "stopping the agent before the members" : "the cluster has no source to follow";
+            return own is null || view.IsPromotionOpen ? null : new StandbyStep.DeleteFollowAgent(reason, own.Uid);
         }
 
         if (observed.Image is not { } image || observed.FollowAgent != own)

@@ -12,7 +12,7 @@ internal static class HibernationReport
     /// <summary>The state of a resource that cannot be applied to a parked cluster.</summary>
     public static readonly Finding Suspension = new(null, Phases.Hibernated, "the RaftCluster is parked; set its spec.hibernated to false");
 
-    private const string Pending = "Pending";
+    public const string Pending = "Pending";
 
     /// <summary>After months, the nodes may have to be started, and the images pulled.</summary>
     private static readonly TimeSpan WakeTimeout = TimeSpan.FromMinutes(10);

@@ -29,6 +29,7 @@ internal static class RiskReport
             (ConditionTypes.OpenAccess, OpenAccess(view.Desired.Cluster.Spec)),
             (ConditionTypes.PeerPortExposed, PeerPort(view)),
             (ConditionTypes.EarlierBackups, EarlierBackups(view)),
+            (ConditionTypes.FieldIgnored, IgnoredSource(view)),
         ];
         foreach (var (type, problem) in warnings)
         {
@@ -68,6 +69,19 @@ internal static class RiskReport
         return stuck.Count == 0
             ? null
             : new Finding(true, stuck.Exists(step => step.Error is not null) ? "Rejected" : "NoEffect", string.Join("; ", problems));
+    }
+
+    /// <summary>A promoted cluster may keep the source in its manifest. A source that was set later would never be followed.</summary>
+    private static Finding? IgnoredSource(ClusterView view)
+    {
+        if (view is not { Bootstrapped: true, Desired.Cluster.Spec.Bootstrap.Follow: not null } || view.StandbyStatus.IsStandby())
+            return null;
+        if (view.Leader is null)
+            return Finding.Read(view.Status.Conditions, ConditionTypes.FieldIgnored) is { Status: true } earlier ? earlier : null;
+        return StandbyRecordRule.HasFollowedSource(view) ? null : new(
+            true, "NotAStandby",
+            "spec.bootstrap.follow has no effect, because only a new cluster with new volumes becomes a standby. "
+            + $"{StandbyReport.DescribeFailback(view)} Otherwise, revert that field.");
     }
 
     private static Finding? OpenAccess(RaftClusterSpec spec) => ClientModes.IsRelaxed(spec.Tls.ClientMode) && spec.Auth?.Enabled == false

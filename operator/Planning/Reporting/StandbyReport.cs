@@ -25,6 +25,8 @@ internal static class StandbyReport
     public const string PendingRelease =
         "the release of the source is pending, so it may still be frozen; the agent releases it once both are running";
 
+    public const string HistoryWarning = "it continues after waking only if the source has not compacted the revisions that it lacks";
+
     /// <summary>Each status update triggers a reconciliation, so reporting every new revision would cause a busy loop.</summary>
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
 
@@ -43,16 +45,24 @@ internal static class StandbyReport
     /// <summary>Returns null if the condition does not apply to the cluster.</summary>
     public static Finding? CreateCondition(ClusterView view) => view.Standby switch
     {
+        _ when view.IsParked && view.Status.Standby.IsStandby() => new(
+            null, Phases.Hibernated, $"the standby is parked, and does not follow; {HistoryWarning}"),
         null => view.StandbyStatus is null ? null : Finding.Read(view.Status.Conditions, ConditionTypes.Following),
         { Status.Phase: StandbyPhases.Promoted } => new(false, StandbyPhases.Promoted, "the cluster has been promoted, which is final"),
         { Status.Phase: StandbyPhases.Frozen } frozen => new(
             false, StandbyPhases.Frozen,
-            "The cluster is frozen for the promotion of its standby. Releasing it by force raises the revision. If the standby has been "
-            + $"promoted, its writes are lost, and it must stay off.{Command(view, PromotionAction.Force, frozen.Status.Revision)}"),
+            $"The cluster is frozen for the promotion of its standby. {DescribeFailback(view)} Only if the standby is lost, release this "
+            + "cluster by force, which raises the revision. If the standby has been promoted, its writes are then lost, and it must stay "
+            + $"off.{Command(view, PromotionAction.Force, frozen.Status.Revision)}"),
         { HasAgent: true } standby when standby.Status.IsPromoting() => ExplainPromotion(view, standby),
         { Status: { Phase: StandbyPhases.Following, SourceResponds: true } status } => new(true, StandbyPhases.Following, Describe(status)),
         var standby => ExplainStop(view, standby),
     };
+
+    public static string DescribeFailback(ClusterView view) =>
+        "To fail back once the other cluster serves, delete this RaftCluster and its PVCs "
+        + $"(`kubectl delete pvc -n {view.Desired.Names.Namespace} -l {Labels.Cluster}={view.Desired.Names.Cluster}`), create it again with "
+        + "spec.bootstrap.follow for that cluster, and promote it.";
 
     /// <summary>Whether the condition calls for a user.</summary>
     public static bool IsProblem(ClusterCondition condition) =>

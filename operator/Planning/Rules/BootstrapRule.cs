@@ -63,7 +63,7 @@ internal static class BootstrapRule
     }
 
     /// <summary>Adjusts the number of pods before the cluster is bootstrapped. Never removes a pod that may hold data.</summary>
-    private static Step.ScaleStatefulSet? Scale(ClusterView view)
+    public static Step.ScaleStatefulSet? Scale(ClusterView view)
     {
         var replicas = view.Desired.Replicas;
         if (view.StatefulSetReplicas == replicas || view.Observation.StatefulSet is not { } statefulSet)

@@ -24,8 +24,8 @@ internal static class HibernationRule
     public static string? FindObstacle(ClusterView view) =>
         view.Slots.FirstOrDefault(view.HasDoomedVolume) is { } slot ? $"{slot.Name} has left its PVC, which is marked for deletion"
         : view.Status.Mirroring == true ? "the migration from etcd has had its cutover"
-        : view.NeedsFollowAgent || view.OwnFollowAgent is not null
-            ? "the standby has been promoted, or spec.bootstrap.follow has been removed"
         : Dependencies.IsRecovering(view) || RestoreSource.IsRequired(view.Desired.Cluster) ? "the restore or the recovery has finished"
+        : view.OwnFollowAgent is not null || view.NeedsFollowAgent
+            ? view.IsPromotionOpen ? "the promotion has ended" : "the agent has stopped"
         : null;
 }

@@ -52,7 +52,8 @@ internal static class ObjectRule
     {
         yield return view.Desired.ServiceAccount;
         yield return view.Desired.PeerService;
-        yield return view.Desired.ClientService;
+        if (StandbyRecordRule.Judge(view) is null or RetainedStandby.Accepted)
+            yield return view.Desired.ClientService;
         if (view.Desired.Cluster.Spec.DisruptionBudget.Enabled)
             yield return CreateBudget(view);
     }

@@ -49,6 +49,9 @@ internal static class PlanCommand
             await CheckPodAsync(call, changed, set);
         if (changed.Spec.Storage.StorageClassName is { Length: > 0 } name && name != current.Spec.Storage.StorageClassName)
             await CheckStorageClassAsync(call, name);
+        if (changed is { Status.Bootstrapped: true, Spec.Bootstrap: { Follow: null } wanted } && changed.Status.Mirroring != true
+            && KubernetesJson.Serialize(wanted) != KubernetesJson.Serialize(current.Spec.Bootstrap))
+            preview = preview with { Notes = [.. preview.Notes ?? [], "spec.bootstrap has no effect, because the cluster has data"] };
         if (!call.TryPrint(preview))
             Print(preview);
     }
@@ -202,5 +205,7 @@ internal static class PlanCommand
             Console.WriteLine($"The plan ends here: {Terminal.Clean(preview.Obstacle)}");
         else if (preview.Steps.Count == 0)
             Console.WriteLine("The members, pods and volumes would not change.");
+        foreach (var note in preview.Notes ?? [])
+            Console.WriteLine($"Note: {Terminal.Clean(note)}");
     }
 }

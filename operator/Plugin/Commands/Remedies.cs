@@ -21,6 +21,7 @@ internal static class Remedies
         [(ConditionTypes.BootstrapFailed, "True")] = "correct spec.bootstrap or the store",
         [(ConditionTypes.OpenAccess, "True")] = FollowMessage,
         [(ConditionTypes.VolumeDeleting, "True")] = FollowMessage,
+        [(ConditionTypes.FieldIgnored, "True")] = FollowMessage,
         [(ConditionTypes.NoSpace, "True")] = FollowMessage,
         [(ConditionTypes.VolumeAtRisk, "True")] = "increase spec.storage.size; the operator then expands the volumes",
         [(ConditionTypes.NearQuota, "True")] = "set spec.compaction, delete keys, or raise spec.serverOptions.quotaBackendBytes",
@@ -59,6 +60,8 @@ internal static class Remedies
         : condition is { Type: ConditionTypes.Stalled, Reason: "PodRejected" or "ClaimRejected" or "VolumesLost" or VolumeReport.TooSmall }
             ? FollowMessage
         : condition is { Type: ConditionTypes.Following, Reason: StandbyReport.Unwatched or StandbyReport.PromotionBlocked } ? FollowMessage
+        : condition is { Type: ConditionTypes.Following, Reason: StandbyPhases.Frozen } ? "keep it frozen, delete it, or fail back"
+        : condition is { Type: ConditionTypes.Hibernated, Reason: HibernationReport.Pending } ? "spec.hibernated has no effect until then"
         : StandbyReport.IsProblem(condition) ? "remove the cause; only if the source is gone for good, use `kubectl raft promote --force`"
         : condition is { Type: ConditionTypes.MovingVolumes, Reason: VolumeReport.CannotStart }
             ? "provide a node and a volume for it; if you have changed spec.storage, reverting that ends the move"

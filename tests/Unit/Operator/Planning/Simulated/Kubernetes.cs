@@ -54,8 +54,11 @@ internal sealed class Claim(int ordinal, string uid, ResourceQuantity size)
     /// <summary>The <see cref="Labels.StorageBytes"/> annotation.</summary>
     public long? GivenBytes { get; set; }
 
+    public StandbyRecord? Standby { get; set; }
+
     public void Annotate(IDictionary<string, string?> annotations)
     {
+        Standby = annotations.TryGetValue(Labels.Standby, out var record) ? StandbyRecord.Parse(record) : Standby;
         GivenClass = annotations.TryGetValue(Labels.StorageClass, out var name) ? name : GivenClass;
         GivenBytes = annotations.TryGetValue(Labels.StorageBytes, out var bytes) ? long.Parse(bytes!, null) : GivenBytes;
     }
@@ -261,6 +264,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         Loss = claim.Disk.NodeDeleted ? "its node no longer exists" : null,
         Verification = claim.Verification,
         Joining = claim.Joining,
+        Standby = claim.Standby,
         Requested = claim.Size,
         Capacity = claim.CanBind ? claim.Size : null,
         StorageClass = claim.Class,
