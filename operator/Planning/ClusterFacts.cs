@@ -21,7 +21,7 @@ internal class ClusterFacts
         ClusterId = Planning.ClusterId.Parse(Status.ClusterId);
         MembersKnown = observation.Members is MemberList.Known;
         Members = observation.Members is MemberList.Known known ? known.Members : [];
-        Slots = SlotMatcher.Match(desired, observation, Members, ClusterId);
+        Slots = SlotMatcher.Match(desired, observation, Members, ClusterId, now);
         Leader = Slots.FirstOrDefault(slot => slot.IsLeader);
         _restartRequest = RestartRequest.FindLatest(desired.Cluster, observation, now);
     }

@@ -95,6 +95,14 @@ internal sealed class ClusterView : ClusterFacts
     /// <summary>The agent stops before the members are parked, so that it begins no promotion without them.</summary>
     private bool RestsAgent => Desired.Cluster.Spec.Hibernated == true && Bootstrapped && !IsPromotionOpen;
 
+    /// <summary>Whether a member is down only because the rolling update has just replaced its pod.</summary>
+    public bool IsRestarting(MemberSlot slot) => Progress.IsRolling && slot is { Ailment: null, Warning: null } && slot.Pod switch
+    {
+        null => true,
+        { DeletionTimestamp: { } end } => Now < end,
+        var pod => slot.Trouble is null && Now - pod.CreatedAt < MemberSlot.StartTimeout,
+    };
+
     /// <summary>Whether the pod was created from an outdated template.</summary>
     public bool IsOutdated(MemberSlot slot) => Release.IsOutdated(slot);
 }

@@ -32,7 +32,13 @@ internal sealed record MemberSlot
     public string? Warning { get; init; }
 
     /// <summary>Why the pod does not run, with the remedy, or null if Kubernetes reports no problem.</summary>
-    public string? Trouble => Warning ?? Pod?.Explanation ?? Pod?.Problem;
+    public string? Trouble => Warning ?? (IsProvisioning ? null : Pod?.Explanation ?? Pod?.Problem);
+
+    /// <summary>Whether a new pod waits for its volume. Kubernetes reports it as unschedulable meanwhile, which is no trouble.</summary>
+    public bool IsProvisioning { get; init; }
+
+    /// <summary>The <see cref="Trouble"/>, or else a normal reason why the pod does not run yet.</summary>
+    public string? Delay => Trouble ?? (IsProvisioning ? "its volume is being provisioned" : null);
 
     public bool IsLeader { get; init; }
 

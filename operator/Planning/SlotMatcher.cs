@@ -16,7 +16,8 @@ internal static class SlotMatcher
     /// Returns the slots that have a pod, a volume or a member, or that the spec or the StatefulSet requires, in ascending order.
     /// </summary>
     public static ImmutableArray<MemberSlot> Match(
-        DesiredState desired, ClusterObservation observation, ImmutableArray<ListedMember> listed, ClusterId? clusterId)
+        DesiredState desired, ClusterObservation observation, ImmutableArray<ListedMember> listed, ClusterId? clusterId,
+        DateTimeOffset now)
     {
         var names = desired.Names;
         var pods = new Dictionary<int, PodView>();
@@ -51,6 +52,8 @@ internal static class SlotMatcher
                 Ailment = probe is MemberProbe.Initialized own ? own.Status?.Ailments.GetValueOrDefault(own.MemberId) : null,
                 Warning = observation.Warnings.GetValueOrDefault(ordinal),
                 Member = members.GetValueOrDefault(ordinal),
+                IsProvisioning = pod is { Node: null } && now - pod.CreatedAt < MemberSlot.StartTimeout
+                    && volumes.GetValueOrDefault(ordinal) is { Capacity: null, Terminating: false },
             };
         }).ToList();
         return FindLeader(slots, clusterId) is { } leader

@@ -39,7 +39,7 @@ internal static class ConditionReport
         return
         [
             Condition(view, ConditionTypes.Available, rest ?? Available(view, quorumProblem, quorumLost.Status == true)),
-            Condition(view, ConditionTypes.Progressing, Progressing(rule, step)),
+            Condition(view, ConditionTypes.Progressing, Progressing(view, rule, step)),
             Condition(view, ConditionTypes.Degraded, rest ?? Degraded(view, quorumProblem, quorumLost.Status == true)),
             Condition(view, ConditionTypes.QuorumLost, quorumLost),
             .. Optional(ConditionTypes.RecoveryProposed, RecoveryReport.Create(view, quorumLost.Status == true)),
@@ -98,8 +98,9 @@ internal static class ConditionReport
             : new Finding(false, "NoQuorum", quorumProblem ?? "the cluster has not been created");
     }
 
-    private static Finding Progressing(Rule rule, Step step) => step switch
+    private static Finding Progressing(ClusterView view, Rule rule, Step step) => step switch
     {
+        { IsBookkeeping: true } when Finding.Read(view.Status.Conditions, ConditionTypes.Progressing) is { Status: true } activity => activity,
         Step.Nothing nothing => new Finding(false, "Settled", nothing.Reason),
         Step.Wait wait => new Finding(rule.Phase is not (Phases.Paused or Phases.Invalid), PascalCase(rule.Name), wait.Reason),
         _ => new Finding(true, PascalCase(rule.Name), step.Reason),
@@ -138,9 +139,10 @@ internal static class ConditionReport
             return new Finding(false, "AllHealthy", CountHealthy(view));
         if (stuck is null && Previous(view, ConditionTypes.Degraded)?.Reason == Phases.Waking && HibernationReport.IsRecent(view))
             return new Finding(false, Phases.Waking, CountHealthy(view));
+        var state = view.IsRestarting(incomplete[0]) ? "is restarting" : "is not a healthy voting member";
         return stuck is not null
             ? new Finding(true, "PodTrouble", $"{stuck.Name}: {stuck.Trouble}; {CountHealthy(view)}")
-            : new Finding(true, MemberUnhealthy, $"{incomplete[0].Name} is not a healthy voting member; {CountHealthy(view)}");
+            : new Finding(true, MemberUnhealthy, $"{incomplete[0].Name} {state}; {CountHealthy(view)}");
     }
 
     /// <summary>
@@ -152,7 +154,7 @@ internal static class ConditionReport
         && (slot.Pod is not { } pod || pod.IsOutOfMemory || (!pod.Terminating && view.Now - pod.CreatedAt >= MemberSlot.StartTimeout));
 
     /// <summary>A learner's pod becomes ready only at the first probe after its promotion.</summary>
-    private static bool IsJoining(MemberSlot slot) => !slot.IsVoter || slot is { ReportsReady: true, CaughtUp: true };
+    public static bool IsJoining(MemberSlot slot) => !slot.IsVoter || slot is { ReportsReady: true, CaughtUp: true };
 
     private static bool IsCreating(ClusterView view, string type) =>
         Previous(view, type) is null or { Reason: Creating } || (!view.Bootstrapped && Previous(view, type)?.Reason == Phases.Hibernated);

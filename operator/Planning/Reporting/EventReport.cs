@@ -66,9 +66,9 @@ internal static class EventReport
             : previous?.Status != condition.Status || previous.Reason != condition.Reason;
     }
 
-    /// <summary>Whether the condition merely reflects a member that is briefly unhealthy during scaling or a rolling update.</summary>
-    private static bool IsExpected(ClusterCondition? condition, string? phase) =>
-        phase is Phases.Scaling or Phases.Updating
+    /// <summary>Whether the condition merely reflects a member that is briefly unhealthy during scaling, a move or an update.</summary>
+    public static bool IsExpected(ClusterCondition? condition, string? phase) =>
+        phase is Phases.Scaling or Phases.Moving or Phases.Updating
         && condition is { Type: ConditionTypes.Degraded, Reason: ConditionReport.MemberUnhealthy };
 
     private static bool IsDesired(ClusterCondition condition) =>

@@ -22,8 +22,13 @@ internal static class PhaseReport
             return Phases.Creating;
         if (view.IsWaking && !IsTrue(conditions, ConditionTypes.Degraded))
             return Phases.Waking;
-        if (view.Move.IsActive && !IsTrue(conditions, ConditionTypes.Degraded))
+        var absent = view.Slots.Where(slot => slot.Ordinal < view.Desired.Replicas && !slot.IsCurrent).ToList();
+        var hasNoOtherFault = Finding.Read(conditions, ConditionTypes.Degraded)!.Reason == ConditionReport.MemberUnhealthy;
+        if (view.Move.IsActive && (!IsTrue(conditions, ConditionTypes.Degraded)
+            || (hasNoOtherFault && rule.Phase != Phases.Healing && absent.TrueForAll(ConditionReport.IsJoining))))
             return Phases.Moving;
+        if (rule.Phase is null && hasNoOtherFault && absent.TrueForAll(view.IsRestarting))
+            return Phases.Updating;
 
         // Replacing a member takes the same steps as scaling out, so use the previous phase to distinguish the two cases.
         var isReplacing = view.VoterCount < view.Desired.Replicas && view.Status.Phase is Phases.Healing or Phases.Degraded;

@@ -84,7 +84,7 @@ internal static class ReadinessReport
         var degraded = Read(ConditionTypes.Degraded);
         return (degraded.Status == true || view.Move.IsActive) && failing is not null
             ? ReadyState.Stalled(new(false, "PodTrouble", $"{failing.Name}: {failing.Trouble}"))
-            : ReadyState.Reconciling(new(false, "Progressing", step.Reason));
+            : ReadyState.Reconciling(new(false, "Progressing", Read(ConditionTypes.Progressing).Message));
     }
 
     private static string Describe(FollowStatus? standby) =>

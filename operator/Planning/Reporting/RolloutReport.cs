@@ -47,6 +47,7 @@ internal static class RolloutReport
         // Count the update as active only once its first step is planned, so that a blocked cluster does not delay other clusters.
         return isActive || (view.IsComplete && rule.Phase == Phases.Updating && step.Changes)
             ? new Finding(false, Progress.Rolling, $"pods with an outdated template: {pods}")
-            : new Finding(false, "Pending", $"the cluster is not ready for the update; pods with an outdated template: {pods}");
+            : new Finding(
+                false, "Pending", $"{view.Release.Obstacle ?? "the cluster is not ready for the update"}; pods with an outdated template: {pods}");
     }
 }

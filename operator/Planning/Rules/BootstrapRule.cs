@@ -109,5 +109,5 @@ internal static class BootstrapRule
     };
 
     private static string DescribeProblem(MemberSlot slot) =>
-        slot.Trouble ?? (slot.Probe as MemberProbe.Unreachable)?.Reason ?? "the pod is being deleted";
+        slot.Delay ?? (slot.Probe as MemberProbe.Unreachable)?.Reason ?? "the pod is being deleted";
 }

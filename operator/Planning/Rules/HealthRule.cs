@@ -16,7 +16,7 @@ internal static class HealthRule
     public static Step.Wait WaitFor(ClusterView view, MemberSlot unhealthy)
     {
         var cause = LostPodRule.DescribeOutage(view, unhealthy) ?? unhealthy.Ailment?.Description ?? CatchUp.Describe(view, unhealthy);
-        var problem = cause ?? unhealthy.Trouble ?? unhealthy.Pod switch
+        var problem = cause ?? unhealthy.Delay ?? unhealthy.Pod switch
         {
             null => "the pod does not exist",
             { Ready: false } => "the pod is not ready",

@@ -68,6 +68,7 @@ internal static class RollingUpdateRule
     private static Step.Wait WaitFor(ClusterView view, MemberSlot unhealthy) => new(
         unhealthy.Ailment is { } ailment ? $"{unhealthy.Name} must recover before the rolling update continues: {ailment.Description}"
         : CatchUp.Describe(view, unhealthy) is { } rest ? $"{unhealthy.Name} is catching up: {rest}"
+        : view.IsRestarting(unhealthy) ? $"{unhealthy.Name} is restarting with the current template"
         : unhealthy.Pod is not null && !view.IsOutdated(unhealthy)
             ? $"{unhealthy.Name} has not recovered with the current template: {unhealthy.Trouble ?? "it is starting"}"
             : $"{unhealthy.Name} must recover before the rolling update continues",

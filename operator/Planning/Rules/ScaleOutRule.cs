@@ -75,7 +75,7 @@ internal static class ScaleOutRule
     private static string DescribeProblem(MemberSlot vacant, ClusterView view) => vacant switch
     {
         _ when LostPodRule.DescribeOutage(view, vacant) is { } outage => outage,
-        { Trouble: { } trouble } => trouble,
+        { Delay: { } delay } => delay,
         { Pod: null } => "the pod does not exist",
         { Volume.Terminating: true } => "its previous volume is being deleted",
         { Identity: { } identity } when identity.ClusterId != view.ClusterId =>

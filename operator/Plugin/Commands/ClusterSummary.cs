@@ -64,10 +64,12 @@ internal sealed record ClusterSummary(
             yield return new("Held", hold, "to continue, set spec.updates.hold to false");
 
         // A blocked upgrade comes first, because it explains its unhealthy canary.
+        var isUpgradeBlocked = Invocation.Condition(cluster, ConditionTypes.UpgradeBlocked)?.Status == true;
         foreach (var condition in (status.Conditions ?? []).OrderBy(one => one.Type != ConditionTypes.UpgradeBlocked))
         {
             var isExpected = (status.Phase == Phases.Creating && condition.Reason is ConditionReport.Creating)
-                || condition.Reason is Phases.Hibernated or Phases.Waking;
+                || condition.Reason is Phases.Hibernated or Phases.Waking || EventReport.IsExpected(condition, status.Phase)
+                || (condition.Reason == ConditionReport.MemberUnhealthy && isUpgradeBlocked);
             if (!isExpected && Remedies.Find(condition) is { } remedy)
                 yield return new(condition.Reason ?? condition.Type, condition.Message, remedy);
         }

@@ -19,7 +19,8 @@ internal static class CtlCommand
         if (arguments is [])
             throw new PluginException("give the arguments for etcdctl after --, as in: kubectl raft ctl -- member list");
 
-        using var tunnel = await MemberTunnel.OpenAsync(call, await call.GetClusterAsync());
+        var asksForStatus = arguments.SkipWhile(word => word != "endpoint").Contains("status");
+        using var tunnel = await MemberTunnel.OpenAsync(call, await call.GetClusterAsync(), acceptsLearner: asksForStatus);
         var start = new ProcessStartInfo("etcdctl", arguments);
         using var relay = tunnel.Credentials is null ? null : new TlsRelay(tunnel, call.Stop);
         start.Environment["ETCDCTL_ENDPOINTS"] = $"{(relay is null ? "http" : "https")}://127.0.0.1:{relay?.Port ?? tunnel.Forward.Port}";

@@ -62,6 +62,14 @@ internal static class StatusCommand
         }
     }
 
+    private static string DescribeAuthentication(ClusterSummary summary) => summary.AuthEnabled switch
+    {
+        _ when summary.Standby.IsStandby() => "as in the source; spec.auth and RaftUsers apply from the promotion on",
+        true => "enabled",
+        false => "disabled",
+        null => "not managed",
+    };
+
     private static void Print(ClusterSummary summary)
     {
         // The message of the step often repeats that of a problem.
@@ -77,7 +85,7 @@ internal static class StatusCommand
             Cluster:           {summary.Namespace}/{summary.Name}
             Phase:             {Terminal.Clean(phase)}
             Fault tolerance:   {(isParked ? "none; the cluster is parked" : DescribeTolerance(summary.Tolerance))}
-            Authentication:    {summary.AuthEnabled switch { true => "enabled", false => "disabled", null => "not managed" }}
+            Authentication:    {DescribeAuthentication(summary)}
             Verified backup:   {TimeText.Format(summary.LastVerifiedBackup)}
             Recoverable:       {string.Join(", ", ranges.Select(TimeText.Format))}
 

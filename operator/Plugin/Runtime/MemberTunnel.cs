@@ -39,7 +39,8 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
     public TlsCredentials? Credentials => CredentialsIn(Secret);
 
     /// <summary>Connects to any member that has a leader, starting with the leader in the status, which may be out of date.</summary>
-    public static async Task<MemberTunnel> OpenAsync(Invocation call, RaftCluster cluster)
+    /// <param name="acceptsLearner">Whether a learner will do if no voter answers. It refuses most calls.</param>
+    public static async Task<MemberTunnel> OpenAsync(Invocation call, RaftCluster cluster, bool acceptsLearner = false)
     {
         Invocation.RequireAwake(cluster);
         var secret = await ReadSecretAsync(call, cluster);
@@ -64,10 +65,13 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
 
         // Without a quorum, a member still serves commands such as `endpoint status`.
         var opened = attempts.FindAll(one => one.IsCompletedSuccessfully);
-        var best = opened.Find(IsServing) ?? opened.FirstOrDefault() ?? attempts[0];
+        var best = opened.Find(IsServing) ?? opened.Find(IsVoter) ?? (acceptsLearner ? opened.FirstOrDefault() : null)
+            ?? attempts.Find(one => !one.IsCompletedSuccessfully);
         foreach (var unused in opened.Where(one => one != best))
             (await unused).Dispose();
-        return await best;
+        return await (best ?? throw new PluginException("no voting member is running yet; see `kubectl raft status`"));
+
+        static bool IsVoter(Task<MemberTunnel> attempt) => attempt.Result.Probe is MemberProbe.Initialized { Status: not { IsLearner: true } };
 
         static bool IsServing(Task<MemberTunnel> attempt) => attempt is
         {
