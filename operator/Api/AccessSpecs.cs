@@ -41,6 +41,12 @@ public sealed record AccessStatus
     [Description("Whether the operator has created the NetworkPolicy.")]
     public bool? NetworkPolicy { get; set; }
 
+    [Description("After a promotion, the users from the source that no RaftUser has replaced. They keep their access until you delete them.")]
+    public IList<string>? CopiedUsers { get; set; }
+
+    [Description("After a promotion, the roles from the source that no RaftRole has replaced.")]
+    public IList<string>? CopiedRoles { get; set; }
+
     [Description("Why spec.auth, spec.networkPolicy or the users have not been applied.")]
     public string? Problem { get; set; }
 }

@@ -19,15 +19,25 @@ namespace Raft.Operator.Effects.Access;
 /// <summary>The result of applying the users and roles of a cluster.</summary>
 /// <param name="Problems">The problems of resources, by UID.</param>
 /// <param name="RootProblem">Why the password of root cannot be used, or null.</param>
-internal sealed record AppliedUsers(bool IsAuthEnabled, Dictionary<string, Finding> Problems, string? RootProblem);
+internal sealed record AppliedUsers(bool IsAuthEnabled, Dictionary<string, Finding> Problems, string? RootProblem)
+{
+    /// <inheritdoc cref="AccessStatus.CopiedUsers"/>
+    public List<string>? CopiedUsers { get; init; }
+
+    /// <inheritdoc cref="AccessStatus.CopiedRoles"/>
+    public List<string>? CopiedRoles { get; init; }
+}
 
 /// <summary>Applies the declared users and roles to one cluster, and then publishes their credentials.</summary>
+/// <remarks>The users of a standby are those of its source, so it only gets the credentials.</remarks>
 /// <param name="executed">Called after each step.</param>
 internal sealed class UserSynchronizer(
     IKubernetesClient kubernetes, RaftCluster cluster, ConfirmedPasswords confirmed, Action<AccessStep> executed, DateTimeOffset now,
     CancellationToken stop)
 {
     private const int PasswordBytesMax = 72;
+
+    private bool IsStandby => cluster.Status.Standby.IsStandby();
 
     /// <param name="users">Copies of the resources. Each gets its <see cref="RaftUserStatus.Identity"/>.</param>
     /// <exception cref="StepRejectedException">A step has failed, or something that it needs is missing.</exception>
@@ -56,22 +66,28 @@ internal sealed class UserSynchronizer(
         }
 
         using var leader = await ConnectAsync(own).ConfigureAwait(false);
-        var actual = await ApplyAsync(new AuthSession(leader, passwords, confirmed, stop), declared.State, self).ConfigureAwait(false);
+        var session = new AuthSession(leader, passwords, confirmed, stop);
+        var actual = await session.ReadAsync().ConfigureAwait(false);
+        if (!IsStandby)
+            actual = await ApplyAsync(session, declared.State, actual, self).ConfigureAwait(false);
         var authority = names.IssuedByOperator ? await RequireAsync(names.Authority).ConfigureAwait(false) : null;
         var secrets = new UserSecret(cluster, own, authority, now);
         foreach (var (name, user) in declared.Users)
         {
-            // Without authentication, any certificate gives full access.
-            var problem = actual.IsEnabled == false && cluster.Spec.Auth?.Enabled is null
-                ? new(false, "AuthDisabled", $"permissions need authentication; set spec.auth.enabled in RaftCluster {cluster.Name()}")
-                : await PublishAsync(secrets, user, name, passwords.GetValueOrDefault(name)).ConfigureAwait(false);
-            if (user.Spec.Roles?.Except(actual.Roles.Keys).FirstOrDefault() is { } role)
+            var problem = FindExcess(name, user, declared.State, actual)
+                ?? await PublishAsync(secrets, user, name, passwords.GetValueOrDefault(name)).ConfigureAwait(false);
+            if (user.Spec.Roles?.Except(actual.Roles.Keys).Except(declared.State.Roles.Keys).Except([AccessPlanner.Root])
+                .FirstOrDefault() is { } role)
                 problem ??= new(false, "RoleNotFound", $"the role '{role}' does not exist; create a RaftRole for it");
             if (problem is not null)
                 declared.Problems.TryAdd(user.Uid(), problem);
         }
 
-        return new(actual.IsEnabled == true, declared.Problems, rootProblem);
+        return new(actual.IsEnabled == true, declared.Problems, rootProblem)
+        {
+            CopiedUsers = CopiedAccess.ListUsers(actual).ToList() is [_, ..] copiedUsers ? copiedUsers : null,
+            CopiedRoles = CopiedAccess.ListRoles(actual).ToList() is [_, ..] copiedRoles ? copiedRoles : null,
+        };
     }
 
     private static string DescribeMissing(SecretKeyReference source) =>
@@ -81,10 +97,34 @@ internal sealed class UserSynchronizer(
     private static string? Clean(string? text) =>
         text?.Trim('\uFEFF', '\r', '\n') is [_, ..] clean && Encoding.UTF8.GetByteCount(clean) <= PasswordBytesMax ? clean : null;
 
-    private async Task<AccessState> ApplyAsync(AuthSession session, AccessState desired, string self)
+    /// <summary>Returns why a Secret would give more than the user declares, or null. Without authentication, it gives full access.</summary>
+    private Finding? FindExcess(string name, RaftUser user, AccessState desired, AccessState actual) =>
+        (actual.IsEnabled, cluster.Spec.Auth?.Enabled) switch
+        {
+            (false, true or null) when IsStandby => new(
+                false, "AuthDisabled",
+                "a Secret would give full access to the standby; enable authentication in the source, or wait for the promotion"),
+            (false, null) =>
+                new(false, "AuthDisabled", $"permissions need authentication; set spec.auth.enabled in RaftCluster {cluster.Name()}"),
+            (true, _) when IsStandby && !DeclaredAccess.UsesPassword(user) && CopiedAccess.ExceedsDeclaration(name, desired, actual) => new(
+                false, "CopyHasMoreRights",
+                $"a certificate for '{name}' would have the wider rights of the source's user; declare those, or use another spec.name"),
+            _ => null,
+        };
+
+    private async Task<AccessState> ApplyAsync(AuthSession session, AccessState desired, AccessState actual, string self)
     {
-        var actual = await session.ReadAsync().ConfigureAwait(false);
-        var steps = AccessPlanner.Plan(desired, actual, self, session.Unconfirmed);
+        // The declared users come first, because their applications are waiting. Before the handover, the copies would look obsolete.
+        var first = CopiedAccess.AwaitsHandover(cluster, actual) ? desired with { IsIncomplete = true } : desired;
+        actual = await ExecuteAsync(session, AccessPlanner.Plan(first, actual, self, session.Unconfirmed)).ConfigureAwait(false) ?? actual;
+        while (await ExecuteAsync(session, CopiedAccess.Plan(cluster, desired, actual, self)).ConfigureAwait(false) is { } changed)
+            actual = changed;
+        return actual;
+    }
+
+    /// <summary>Returns the resulting state, or null if there are no steps.</summary>
+    private async Task<AccessState?> ExecuteAsync(AuthSession session, List<AccessStep> steps)
+    {
         foreach (var step in steps)
         {
             try
@@ -100,7 +140,7 @@ internal sealed class UserSynchronizer(
         }
 
         // Reading again also proves that the operator still has access.
-        return steps.Count == 0 ? actual : await session.ReadAsync().ConfigureAwait(false);
+        return steps.Count == 0 ? null : await session.ReadAsync().ConfigureAwait(false);
     }
 
     /// <summary>Returns the identity of a user that has none in its status: that of its restored Secret, or else a new one.</summary>

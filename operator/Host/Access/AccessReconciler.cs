@@ -82,11 +82,13 @@ internal sealed class AccessReconciler(
         }, stop);
 
         AppliedUsers? applied = null;
-        var userFailure = !scope.HasUsers || obstacle is not null ? null : await TryAsync(async () =>
+        var userFailure = !scope.HasUsers || (obstacle is not null && !scope.PreparesUsers) ? null : await TryAsync(async () =>
         {
             var synchronizer = new UserSynchronizer(kubernetes, cluster, confirmed, step => Log(cluster, step), time.GetUtcNow(), stop);
             applied = await synchronizer.RunAsync(scope.Users, scope.Roles);
-            status.AuthEnabled = applied.IsAuthEnabled;
+            if (scope.PreparesUsers)
+                return;
+            (status.AuthEnabled, status.CopiedUsers, status.CopiedRoles) = (applied.IsAuthEnabled, applied.CopiedUsers, applied.CopiedRoles);
             status.RootPassword = cluster.Spec.Auth?.RootPasswordSecretRef is null ? null : applied.RootProblem is null;
         }, stop);
 
@@ -98,8 +100,8 @@ internal sealed class AccessReconciler(
         var severity = failure == before?.Problem ? EventType.Warning : EventType.Normal;
         if (failure is not null)
             await events.PublishAsync(cluster, "AccessFailed", failure, severity, stop);
-        var report = applied is null
-            ? AccessReport.NotApplied(userFailure ?? obstacle ?? "")
+        var report = applied is null ? AccessReport.NotApplied(userFailure ?? obstacle ?? "")
+            : scope.PreparesUsers ? AccessReport.Prepared(applied.Problems)
             : AccessReport.Applied(applied.IsAuthEnabled, applied.Problems);
         return (report, failure);
     }

@@ -66,7 +66,7 @@ internal static class AccessPlanner
         return steps;
     }
 
-    private static IEnumerable<AccessStep> Grant(string user, IEnumerable<string> roles, IReadOnlyList<string>? existing)
+    public static IEnumerable<AccessStep> Grant(string user, IEnumerable<string> roles, IReadOnlyList<string>? existing)
     {
         if (existing is null)
             yield return new AddUser(user);

@@ -27,6 +27,13 @@ internal sealed record KeyGrant(string Key, string End, string Access)
         _ => null,
     };
 
+    /// <summary>Whether this permission allows everything that another one does.</summary>
+    public bool Covers(KeyGrant other) => (Access == other.Access || Access == PermissionSpec.ReadWrite)
+        && string.CompareOrdinal(Key, other.Key) <= 0
+        && (End == "00" || (other.End != "00" && string.CompareOrdinal(other.ExclusiveEnd, ExclusiveEnd) <= 0));
+
+    private string ExclusiveEnd => End.Length == 0 ? $"{Key}00" : End;
+
     private static string Hex(string text) => Convert.ToHexString(Encoding.UTF8.GetBytes(text));
 
     private static string EndOf(string prefix)

@@ -19,6 +19,12 @@ internal sealed record ClusterSummary(
     RecoverableRangeStatus? Recoverable, List<MemberSummary> Members, List<ProblemSummary> Problems, string? Notice, bool? Stale,
     IList<RecoverableRangeStatus>? FormerRecoverable, FollowStatus? Standby)
 {
+    /// <inheritdoc cref="AccessStatus.CopiedUsers"/>
+    public IList<string>? CopiedUsers { get; private init; }
+
+    /// <inheritdoc cref="AccessStatus.CopiedRoles"/>
+    public IList<string>? CopiedRoles { get; private init; }
+
     public static async Task<ClusterSummary> ReadAsync(Invocation call, RaftCluster cluster)
     {
         var status = cluster.Status ?? new();
@@ -42,7 +48,11 @@ internal sealed record ClusterSummary(
             cluster.Name(), cluster.Namespace(), status.Phase,
             Invocation.Condition(cluster, ConditionTypes.Progressing) is { Status: true } step ? step.Message : null,
             survey.Tolerance, status.Access?.AuthEnabled, status.Backup?.LastVerifiedAt, status.Backup?.Recoverable, survey.Members,
-            problems, survey.Notice, staleness is null ? null : true, status.Backup?.Former, status.Standby);
+            problems, survey.Notice, staleness is null ? null : true, status.Backup?.Former, status.Standby)
+        {
+            CopiedUsers = status.Access?.CopiedUsers,
+            CopiedRoles = status.Access?.CopiedRoles,
+        };
     }
 
     /// <summary>Several conditions can have one cause. Keeps the problem whose message says the most about it.</summary>

@@ -4,6 +4,7 @@ using System.CommandLine;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning;
+using Raft.Operator.Planning.Access;
 using Raft.Operator.Planning.Recovery;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
@@ -53,6 +54,25 @@ internal static class PromotionCommand
             await CancelAsync(call, cluster, standby);
         else
             await PromoteAsync(call, cluster, standby);
+        if (call.Get(Flags.Wait) && !call.Get(Flags.DryRun) && standby.Phase != StandbyPhases.Frozen)
+            await ReportUsersAsync(call, name);
+    }
+
+    /// <summary>Waits until a promoted cluster has applied its RaftUsers, and lists the copies that remain.</summary>
+    private static async Task ReportUsersAsync(Invocation call, string name)
+    {
+        var cluster = await call.WaitAsync<RaftCluster>(
+            name, static current => AwaitsUsers(current) ? "applying the users" : null, afterTimeout: "but the cluster has been promoted");
+        if (cluster.Status is not { Standby.Phase: StandbyPhases.Promoted, Access: { } access })
+            return;
+        if (access.Problem is { } problem)
+            call.Say($"The users have not been applied yet: {problem}");
+        foreach (var line in CopiedAccessText.Describe(cluster.Namespace(), name, access.CopiedUsers, access.CopiedRoles))
+            call.Say(line);
+
+        static bool AwaitsUsers(RaftCluster current) => current.Status.Standby?.Phase == StandbyPhases.Promoted
+            && (current.Status.Access is { Problem: AccessScope.RejectsWrites }
+                || (current.Status.Access is null && new AccessScope(current, [], []).HasUsers));
     }
 
     private static async Task ForceAsync(Invocation call, RaftCluster cluster, FollowStatus standby)

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
+using k8s;
 using Raft.Client.Commands;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
 using Spectre.Console;
-using k8s;
 
 namespace Raft.Operator.Plugin.Commands;
 
@@ -91,7 +92,11 @@ internal static class StatusCommand
 
             """);
         if (summary.Standby is { } standby)
-            Console.WriteLine($"Standby:           {Terminal.Clean(PromotionCommand.Describe(standby))}");
+        {
+            var state = isParked && standby.IsStandby() ? $"parked; {StandbyReport.HistoryWarning}" : PromotionCommand.Describe(standby);
+            Console.WriteLine($"Standby:           {Terminal.Clean(state)}");
+        }
+
 
         Terminal.Table(["MEMBER", "ROLE", "HEALTH", "NODE", "VERSION", "LAG", "SIZE"], summary.Members.Select(member => new object?[]
         {
@@ -101,6 +106,8 @@ internal static class StatusCommand
                 ? $"{TenantTables.Bytes(used)} of {TenantTables.Bytes(quota)}"
                 : null,
         }));
+        foreach (var line in CopiedAccessText.Describe(summary.Namespace, summary.Name, summary.CopiedUsers, summary.CopiedRoles))
+            Console.WriteLine(Terminal.Clean(line));
         foreach (var (reason, message, remedy) in summary.Problems)
             Terminal.Line($"\n{Terminal.Clean(reason)}: {Terminal.Clean(message)}\n  Remedy: {remedy}", new Style(Color.Yellow));
         if (summary.Notice is not null)
