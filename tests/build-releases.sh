@@ -5,6 +5,7 @@
 #   build-releases.sh programs   the servers and agents, in releases/COMMIT/Server and releases/COMMIT/Agent
 #   build-releases.sh previous   only the programs of the latest release, to which releases/previous then links
 #   build-releases.sh images     the images, with each release's own script and the commit as their tag; prints their names
+# ONLY_RELEASE=COMMIT builds only that release.
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/.." && pwd)
@@ -52,7 +53,7 @@ build_previous() { build_programs; ln -sfn "$release" "$raft_cache/releases/prev
 # The table of releases names each commit in its second column.
 releases=$(sed -nE 's/^\| [0-9][^|]*\| ([0-9a-f]{8}) \|.*/\1/p' "$repository/docs/reference/versions.md")
 [ "$1" != previous ] || releases=$(tail -n 1 <<< "$releases")
-for release in $releases; do
+for release in ${ONLY_RELEASE:-$releases}; do
   folder=$raft_cache/releases/$release
   extract
   "build_$1"

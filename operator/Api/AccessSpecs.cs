@@ -41,7 +41,7 @@ public sealed record AccessStatus
     [Description("Whether the operator has created the NetworkPolicy.")]
     public bool? NetworkPolicy { get; set; }
 
-    [Description("After a promotion, the users from the source that no RaftUser has replaced. They keep their access until you delete them.")]
+    [Description("After a promotion, the users from the source that no RaftUser has replaced. They keep their access.")]
     public IList<string>? CopiedUsers { get; set; }
 
     [Description("After a promotion, the roles from the source that no RaftRole has replaced.")]

@@ -33,12 +33,12 @@ internal sealed class ClusterGrowth
     private readonly ClusterFacts _facts;
     private readonly VolumeMove _move;
     private readonly string _image;
-    private readonly Operation _ongoing;
+    private readonly Operations _ongoing;
     private readonly List<MemberSlot> _regular;
     private readonly List<MemberSlot> _additional;
 
     /// <param name="image">The image for new pods.</param>
-    public ClusterGrowth(ClusterFacts facts, Progress progress, VolumeMove move, string image, Operation ongoing)
+    public ClusterGrowth(ClusterFacts facts, RecordedProgress progress, VolumeMove move, string image, Operations ongoing)
     {
         (_facts, _move, _image, _ongoing) = (facts, move, image, ongoing);
 
@@ -64,8 +64,8 @@ internal sealed class ClusterGrowth
     /// <summary><c>spec.replicas</c>, without the pods that have been withdrawn.</summary>
     public int Replicas => Math.Min(_facts.Desired.Replicas, Size);
 
-    public Operation Operations => (State == GrowthState.Withdrawn ? Operation.Withdrawal : Operation.None)
-        | (_facts.StatefulSetReplicas != Replicas || Size != Replicas ? Operation.Resizing : Operation.None);
+    public Operations Operations => (State == GrowthState.Withdrawn ? Operations.Withdrawal : Operations.None)
+        | (_facts.StatefulSetReplicas != Replicas || Size != Replicas ? Operations.Resizing : Operations.None);
 
     /// <inheritdoc cref="RaftClusterStatus.Withdrawal"/>
     public WithdrawalStatus? Withdrawal { get; }
@@ -77,7 +77,7 @@ internal sealed class ClusterGrowth
 
     private bool IsForMove => _move.State == MoveState.WithTemporary;
 
-    private bool IsUpdateDue => _facts.Desired.Problems.Count == 0 && Precedence.Allows(Change.Preemption, _ongoing)
+    private bool IsUpdateDue => _facts.Desired.Problems.Count == 0 && Precedence.Allows(DueChange.Preemption, _ongoing)
         && _regular.Exists(slot => slot.Pod is { } pod && pod.TemplateHash != TemplateHash.Of(_facts.TemplateWith(_image)));
 
     /// <summary>Whether the slot must wait for a lower one. A gap between the members could not be withdrawn.</summary>

@@ -9,7 +9,7 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Planning;
 
 /// <summary>The input to all rules and to the status: the facts, the recorded progress, and the state of each operation.</summary>
-/// <remarks>The states are computed in a fixed order. Each gets only the facts and earlier results, so none can depend on a later one.</remarks>
+/// <remarks>The states are computed in a fixed order. Each gets only the facts and the earlier results.</remarks>
 internal sealed class ClusterView : ClusterFacts
 {
     public ClusterView(DesiredState desired, ClusterObservation observation, DateTimeOffset now, StepHistory? history = null)
@@ -17,23 +17,23 @@ internal sealed class ClusterView : ClusterFacts
     {
         ClusterFacts facts = this;
         Deferred = new(history ?? StepHistory.Empty, now);
-        Progress = Progress.Of(desired.Cluster);
+        Progress = RecordedProgress.Of(desired.Cluster);
 
         Sleep = Hibernation.FindState(facts, Progress);
         Secrets = new(facts);
         Upgrade = new(desired.Cluster, observation, Slots);
         Move = new(facts, Progress);
-        Ongoing = (desired.Cluster.Spec.Updates.Hold ? Operation.Hold : Operation.None)
+        Ongoing = (desired.Cluster.Spec.Updates.Hold ? Operations.Hold : Operations.None)
             | Sleep.ToOperations() | Secrets.Operations | Upgrade.Operations | Move.Operations;
 
         Growth = new(facts, Progress, Move, Upgrade.Image, Ongoing);
         Ongoing |= Growth.Operations;
-        Ongoing |= Move.IsReadyInPlace && Precedence.Allows(Change.MoveInPlace, Ongoing) ? Operation.MoveInPlace : Operation.None;
+        Ongoing |= Move.IsReadyInPlace && Precedence.Allows(DueChange.MoveInPlace, Ongoing) ? Operations.MoveInPlace : Operations.None;
     }
 
     public DeferredSteps Deferred { get; }
 
-    public Progress Progress { get; }
+    public RecordedProgress Progress { get; }
 
     public SleepState Sleep { get; }
 
@@ -46,7 +46,7 @@ internal sealed class ClusterView : ClusterFacts
     public ClusterGrowth Growth { get; }
 
     /// <summary>The operations to which a change may have to yield; see <see cref="Precedence"/>.</summary>
-    public Operation Ongoing { get; }
+    public Operations Ongoing { get; }
 
     /// <summary>The last state. It is computed on demand, because it needs a valid spec.</summary>
     public TemplateRelease Release => field ??= new(this, Upgrade, Growth, Ongoing);

@@ -19,7 +19,7 @@ internal enum SleepState
 /// <summary>Determines how far a cluster has come in parking or waking.</summary>
 internal static class Hibernation
 {
-    public static SleepState FindState(ClusterFacts facts, Progress progress) => facts switch
+    public static SleepState FindState(ClusterFacts facts, RecordedProgress progress) => facts switch
     {
         { IsParked: true } => SleepState.Parked,
         _ when !progress.WasParked || !facts.Bootstrapped || facts.HasQuorum => SleepState.Awake,
@@ -28,11 +28,11 @@ internal static class Hibernation
         _ => SleepState.AwaitingQuorum,
     };
 
-    public static Operation ToOperations(this SleepState state) => state switch
+    public static Operations ToOperations(this SleepState state) => state switch
     {
-        SleepState.Parked => Operation.Sleep,
-        SleepState.StartingPods => Operation.Sleep | Operation.Waking,
-        SleepState.AwaitingQuorum => Operation.Waking,
-        _ => Operation.None,
+        SleepState.Parked => Operations.Sleep,
+        SleepState.StartingPods => Operations.Sleep | Operations.Waking,
+        SleepState.AwaitingQuorum => Operations.Waking,
+        _ => Operations.None,
     };
 }

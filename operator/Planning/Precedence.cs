@@ -4,7 +4,7 @@ namespace Raft.Operator.Planning;
 
 /// <summary>The operations that can be ongoing in a cluster, several at a time.</summary>
 [Flags]
-internal enum Operation
+internal enum Operations
 {
     None = 0,
 
@@ -12,7 +12,7 @@ internal enum Operation
     Hold = 1 << 0,
 
     /// <summary>The spec names Secrets that are not in use yet.</summary>
-    SecretSwitch = 1 << 1,
+    NewSecrets = 1 << 1,
 
     /// <summary>The cluster is parked, or not all its pods have returned.</summary>
     Sleep = 1 << 2,
@@ -39,7 +39,7 @@ internal enum Operation
 }
 
 /// <summary>The changes that wait for some operations.</summary>
-internal enum Change
+internal enum DueChange
 {
     /// <summary>The StatefulSet gets the template of the spec.</summary>
     Template,
@@ -64,48 +64,48 @@ internal enum Change
 internal static class Precedence
 {
     /// <summary>Other changes may depend on the Secrets in the spec, so these act like a hold.</summary>
-    private const Operation Holds = Operation.Hold | Operation.SecretSwitch;
+    private const Operations Holds = Operations.Hold | Operations.NewSecrets;
 
     /// <summary>Until a canary has passed, the other changes wait with the upgrade, because they may need its image.</summary>
-    public const Operation Guards = Operation.UpgradeBackup | Operation.Verification | Operation.StoppedUpgrade;
+    public const Operations Guards = Operations.UpgradeBackup | Operations.Verification | Operations.StoppedUpgrade;
 
-    public static bool Allows(Change change, Operation ongoing) => (YieldsTo(change) & ongoing) == Operation.None;
+    public static bool Allows(DueChange change, Operations ongoing) => (YieldsTo(change) & ongoing) == Operations.None;
 
     /// <summary>Returns why a change must wait, as a clause, or null if it need not.</summary>
-    public static string? FindObstacle(Change change, Operation ongoing) => (YieldsTo(change) & ongoing) switch
+    public static string? FindObstacle(DueChange change, Operations ongoing) => (YieldsTo(change) & ongoing) switch
     {
-        Operation.None => null,
-        var obstacles => Describe(Enum.GetValues<Operation>().First(one => (one & obstacles) != Operation.None)),
+        Operations.None => null,
+        var obstacles => Describe(Enum.GetValues<Operations>().First(one => (one & obstacles) != Operations.None)),
     };
 
-    private static Operation YieldsTo(Change change) => change switch
+    private static Operations YieldsTo(DueChange change) => change switch
     {
-        Change.Template => Holds | Operation.Sleep | Guards,
-        Change.Settings => Holds | Operation.Sleep,
+        DueChange.Template => Holds | Operations.Sleep | Guards,
+        DueChange.Settings => Holds | Operations.Sleep,
 
         // No second pod may be about to start, or it would get the unverified image too.
-        Change.Canary => Holds | Operation.Waking | Operation.Resizing | Operation.MoveInPlace,
-        Change.Restart => Holds,
+        DueChange.Canary => Holds | Operations.Waking | Operations.Resizing | Operations.MoveInPlace,
+        DueChange.Restart => Holds,
 
         // The update could not proceed anyway. A member whose PVC is marked for deletion cannot restart.
-        Change.Preemption => Holds | Operation.UpgradeBackup | Operation.StoppedUpgrade | Operation.Evacuation,
-        Change.MoveInPlace => Operation.Withdrawal,
+        DueChange.Preemption => Holds | Operations.UpgradeBackup | Operations.StoppedUpgrade | Operations.Evacuation,
+        DueChange.MoveInPlace => Operations.Withdrawal,
         _ => throw new ArgumentOutOfRangeException(nameof(change)),
     };
 
-    private static string Describe(Operation operation) => operation switch
+    private static string Describe(Operations operation) => operation switch
     {
-        Operation.Hold => "spec.updates.hold is true",
-        Operation.SecretSwitch => "the Secrets in spec.tls are not in use yet",
-        Operation.Sleep => "the cluster is parked",
-        Operation.Waking => "the cluster is waking",
-        Operation.UpgradeBackup => "the upgrade waits for its backup",
-        Operation.Verification => "the canary of the upgrade has not passed yet",
-        Operation.StoppedUpgrade => "the upgrade has stopped",
-        Operation.Evacuation => "a member must first leave a PVC that is marked for deletion",
-        Operation.Resizing => "members are being added or removed",
-        Operation.Withdrawal => "additional pods have been withdrawn",
-        Operation.MoveInPlace => "the members are moving in place",
+        Operations.Hold => "spec.updates.hold is true",
+        Operations.NewSecrets => "the Secrets in spec.tls are not in use yet",
+        Operations.Sleep => "the cluster is parked",
+        Operations.Waking => "the cluster is waking",
+        Operations.UpgradeBackup => "the upgrade waits for its backup",
+        Operations.Verification => "the canary of the upgrade has not passed yet",
+        Operations.StoppedUpgrade => "the upgrade has stopped",
+        Operations.Evacuation => "a member must first leave a PVC that is marked for deletion",
+        Operations.Resizing => "members are being added or removed",
+        Operations.Withdrawal => "additional pods have been withdrawn",
+        Operations.MoveInPlace => "the members are moving in place",
         _ => throw new ArgumentOutOfRangeException(nameof(operation)),
     };
 }

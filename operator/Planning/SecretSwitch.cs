@@ -44,7 +44,7 @@ internal sealed class SecretSwitch
     /// <summary>Whether the spec names other Secrets than those in use.</summary>
     public bool IsPending { get; }
 
-    public Operation Operations => IsPending ? Operation.SecretSwitch : Operation.None;
+    public Operations Operations => IsPending ? Operations.NewSecrets : Operations.None;
 
     /// <summary>Whether <see cref="Record"/> replaces the Secrets. The next reconciliation then uses the new ones.</summary>
     public bool IsAccepted { get; }

@@ -36,13 +36,13 @@ internal sealed class TemplateRelease
     private readonly ClusterFacts _facts;
     private readonly UpgradeView _upgrade;
     private readonly ClusterGrowth _growth;
-    private readonly Operation _ongoing;
+    private readonly Operations _ongoing;
     private readonly V1PodTemplateSpec _desired;
     private readonly V1PodTemplateSpec? _existing;
     private readonly V1PodTemplateSpec? _recorded;
     private readonly V1PodTemplateSpec _held;
 
-    public TemplateRelease(ClusterFacts facts, UpgradeView upgrade, ClusterGrowth growth, Operation ongoing)
+    public TemplateRelease(ClusterFacts facts, UpgradeView upgrade, ClusterGrowth growth, Operations ongoing)
     {
         (_facts, _upgrade, _growth, _ongoing) = (facts, upgrade, growth, ongoing);
         _desired = facts.TemplateWith(upgrade.Image);
@@ -64,15 +64,15 @@ internal sealed class TemplateRelease
 
     /// <summary>Why no further pod gets the template of the spec now, as a clause, or null.</summary>
     public string? Obstacle => State is ReleaseState.Released or ReleaseState.Canary ? null
-        : (_ongoing.HasFlag(Operation.Verification) ? Precedence.FindObstacle(Change.Canary, _ongoing) : null)
-            ?? Precedence.FindObstacle(Change.Template, _ongoing);
+        : (_ongoing.HasFlag(Operations.Verification) ? Precedence.FindObstacle(DueChange.Canary, _ongoing) : null)
+            ?? Precedence.FindObstacle(DueChange.Template, _ongoing);
 
     public V1PodTemplateSpec Template { get; }
 
     /// <inheritdoc cref="RaftClusterStatus.HeldTemplate"/>
     public string? Record { get; }
 
-    private bool IsGuarded => (_ongoing & Precedence.Guards) != Operation.None;
+    private bool IsGuarded => (_ongoing & Precedence.Guards) != Operations.None;
 
     private string CorrectedImage => _upgrade.Record is { State: UpgradeStates.BackingUp } upgrade ? upgrade.To : _upgrade.Image;
 
@@ -80,7 +80,7 @@ internal sealed class TemplateRelease
     public bool IsOutdated(MemberSlot slot) => slot.Pod is not null && !Has(slot, Template) && !HasUnverifiedImage(slot);
 
     /// <summary>Whether a pod that works may restart with the released template.</summary>
-    public bool MayRestart(MemberSlot slot) => IsOutdated(slot) && Precedence.Allows(Change.Restart, _ongoing)
+    public bool MayRestart(MemberSlot slot) => IsOutdated(slot) && Precedence.Allows(DueChange.Restart, _ongoing)
         && (!IsGuarded || State == ReleaseState.Canary || IsFormerCanary(slot));
 
     /// <summary>Whether a pod that is stuck may restart. Of the members that wait for an image, only failing ones take it early.</summary>
@@ -94,26 +94,26 @@ internal sealed class TemplateRelease
     private static string? ImageOf(V1PodTemplateSpec? template) => PodTemplateBuilder.FindServer(template)?.Image;
 
     private ReleaseState FindState() =>
-        Precedence.Allows(Change.Template, _ongoing) ? ReleaseState.Released
+        Precedence.Allows(DueChange.Template, _ongoing) ? ReleaseState.Released
         : AdmitsCanary() ? ReleaseState.Canary
         : NeedsCorrectedImage() ? ReleaseState.CorrectedImage
         : NeedsSettings() ? ReleaseState.SettingsOnly
         : ReleaseState.Held;
 
-    private bool NeedsSettings() => Precedence.Allows(Change.Settings, _ongoing) && !_facts.Slots.Any(HasUnverifiedImage)
+    private bool NeedsSettings() => Precedence.Allows(DueChange.Settings, _ongoing) && !_facts.Slots.Any(HasUnverifiedImage)
         && _facts.Slots.Any(slot => slot.Ordinal < _growth.Replicas && slot.IsStuckAt(_facts.Now) && !IsFormerCanary(slot));
 
     /// <summary>Ready pods prove a quorum even if the operator cannot reach them.</summary>
     private bool NeedsCorrectedImage() =>
         !_facts.HasQuorum && _facts.Slots.Count(slot => slot.Pod?.Ready == true) < Quorum.Size(_facts.StatefulSetReplicas)
-        && CorrectedImage != ImageOf(_held) && !_ongoing.HasFlag(Operation.StoppedUpgrade)
+        && CorrectedImage != ImageOf(_held) && !_ongoing.HasFlag(Operations.StoppedUpgrade)
         && _facts.Slots.Any(slot => slot.Pod?.HasFailingImage == true && Has(slot, _held) && slot.IsStuckAt(_facts.Now));
 
     /// <summary>Whether the next pod may become the canary.</summary>
     private bool AdmitsCanary()
     {
         var members = _facts.Slots.Where(slot => slot.Ordinal < _growth.Size).ToList();
-        if (!_ongoing.HasFlag(Operation.Verification) || !Precedence.Allows(Change.Canary, _ongoing)
+        if (!_ongoing.HasFlag(Operations.Verification) || !Precedence.Allows(DueChange.Canary, _ongoing)
             || _facts.Slots.Any(slot => slot.Pod?.Terminating == false && (HasUnverifiedImage(slot) || IsFormerCanary(slot)))
             || (_facts.MembersKnown && !members.TrueForAll(slot => slot.IsVoter)))
             return false;

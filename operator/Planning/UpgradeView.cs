@@ -40,12 +40,12 @@ internal sealed class UpgradeView
     /// <summary>Whether only a canary may run <see cref="Image"/>.</summary>
     public bool IsUnverified => Record?.State is UpgradeStates.Verifying or UpgradeStates.Stopped;
 
-    public Operation Operations => Record?.State switch
+    public Operations Operations => Record?.State switch
     {
-        UpgradeStates.BackingUp => Operation.UpgradeBackup,
-        UpgradeStates.Verifying => Operation.Verification,
-        UpgradeStates.Stopped => Operation.StoppedUpgrade,
-        _ => Operation.None,
+        UpgradeStates.BackingUp => Operations.UpgradeBackup,
+        UpgradeStates.Verifying => Operations.Verification,
+        UpgradeStates.Stopped => Operations.StoppedUpgrade,
+        _ => Operations.None,
     };
 
     /// <summary>The image that all members ran most recently.</summary>

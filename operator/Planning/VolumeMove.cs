@@ -30,8 +30,8 @@ internal enum MoveState
 /// <summary>Determines which members must leave their volumes, and whether the cluster needs a temporary member for that.</summary>
 /// <remarks>
 /// The temporary member has the ordinal <c>spec.replicas</c>. The rules for scaling add and remove it, because a move raises
-/// <see cref="ClusterGrowth.Size"/> by one. Only <see cref="Progress.HasMoveBegun"/> distinguishes it from a member that is being scaled in,
-/// so it is added only after that has been recorded.
+/// <see cref="ClusterGrowth.Size"/> by one. Only <see cref="RecordedProgress.HasMoveBegun"/> distinguishes it from a member that is
+/// being scaled in, so it is added only after that has been recorded.
 /// </remarks>
 internal sealed class VolumeMove
 {
@@ -45,7 +45,7 @@ internal sealed class VolumeMove
     /// <summary>The settings in the spec, or null while they are invalid, refused or cannot be checked.</summary>
     private readonly ClaimSettings? _wanted;
 
-    public VolumeMove(ClusterFacts facts, Progress progress)
+    public VolumeMove(ClusterFacts facts, RecordedProgress progress)
     {
         (_facts, _template, _hasBegun) = (facts, ClaimSettings.Of(facts.Observation.StatefulSet), progress.HasMoveBegun);
         _wanted = facts.Desired.Problems.Count == 0 ? facts.Desired.Claims : null;
@@ -71,9 +71,9 @@ internal sealed class VolumeMove
     /// <summary>True from the start of a move until the temporary member's volume is gone.</summary>
     public bool IsActive => State != MoveState.None;
 
-    public Operation Operations => _facts.Slots.Any(slot => slot.Ordinal < _facts.Desired.Replicas && _facts.HasDoomedVolume(slot))
-        ? Operation.Evacuation
-        : Operation.None;
+    public Operations Operations => _facts.Slots.Any(slot => slot.Ordinal < _facts.Desired.Replicas && _facts.HasDoomedVolume(slot))
+        ? Operations.Evacuation
+        : Operations.None;
 
     /// <summary>The voters that still have to move.</summary>
     public IReadOnlyList<MemberSlot> Leaving { get; }

@@ -66,7 +66,7 @@ internal sealed class FlushRetry(Func<string, long> getProperty, Action startFlu
     {
         try
         {
-            // At the limit, RocksDB stalls a write that is under way, and starts no further flush. New writes are rejected anyway.
+            // At the limit, RocksDB stalls a write that is in progress, and starts no further flush. New writes are rejected anyway.
             limitBuffers(false);
             do
             {

@@ -97,7 +97,7 @@ internal sealed class UserSynchronizer(
     private static string? Clean(string? text) =>
         text?.Trim('\uFEFF', '\r', '\n') is [_, ..] clean && Encoding.UTF8.GetByteCount(clean) <= PasswordBytesMax ? clean : null;
 
-    /// <summary>Returns why a Secret would give more than the user declares, or null. Without authentication, it gives full access.</summary>
+    /// <summary>Returns why a Secret would give more access than the user declares, or null.</summary>
     private Finding? FindExcess(string name, RaftUser user, AccessState desired, AccessState actual) =>
         (actual.IsEnabled, cluster.Spec.Auth?.Enabled) switch
         {
@@ -114,9 +114,9 @@ internal sealed class UserSynchronizer(
 
     private async Task<AccessState> ApplyAsync(AuthSession session, AccessState desired, AccessState actual, string self)
     {
-        // The declared users come first, because their applications are waiting. Before the handover, the copies would look obsolete.
-        var first = CopiedAccess.AwaitsHandover(cluster, actual) ? desired with { IsIncomplete = true } : desired;
-        actual = await ExecuteAsync(session, AccessPlanner.Plan(first, actual, self, session.Unconfirmed)).ConfigureAwait(false) ?? actual;
+        // The declared users come first, because their applications are waiting.
+        var steps = AccessPlanner.Plan(CopiedAccess.Protect(cluster, desired, actual), actual, self, session.Unconfirmed);
+        actual = await ExecuteAsync(session, steps).ConfigureAwait(false) ?? actual;
         while (await ExecuteAsync(session, CopiedAccess.Plan(cluster, desired, actual, self)).ConfigureAwait(false) is { } changed)
             actual = changed;
         return actual;

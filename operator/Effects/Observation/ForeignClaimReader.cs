@@ -18,7 +18,7 @@ internal static class ForeignClaimReader
         RaftCluster cluster, ClusterObservation observation, IObjectReader objects, CancellationToken cancellationToken)
     {
         var names = ClusterNames.Of(cluster);
-        var missingPods = cluster.Spec.Replicas + (Progress.Of(cluster).HasMoveBegun ? 1 : 0) - observation.StatefulSetReplicas;
+        var missingPods = cluster.Spec.Replicas + (RecordedProgress.Of(cluster).HasMoveBegun ? 1 : 0) - observation.StatefulSetReplicas;
         // These reads go to the API server, so skip them until pods are about to be created. No pods are created until the client Service
         // and the PodDisruptionBudget exist.
         var areObjectsCreated = observation.Objects.Any(existing => existing.Metadata.Name == names.ClientService)

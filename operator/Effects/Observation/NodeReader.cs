@@ -9,7 +9,6 @@ using Raft.Operator.Api;
 using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Observation;
-using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Effects.Observation;
 
@@ -28,7 +27,7 @@ internal sealed class NodeReader(IKubernetes kubernetes, TimeProvider time) : ID
 
     public Task<ImmutableArray<NodeView>> ReadAsync(RaftCluster cluster, IEnumerable<PodView> pods, CancellationToken cancellationToken) =>
         ReadAsync(
-            Progress.Of(cluster) is { HasMoveBegun: true } or { AwaitsFreeNode: true }
+            RecordedProgress.Of(cluster) is { HasMoveBegun: true } or { AwaitsFreeNode: true }
                 || pods.Any(pod => pod.Node is { } name && _nodes.All(node => node.Name != name)),
             cancellationToken);
 

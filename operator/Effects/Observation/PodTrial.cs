@@ -10,7 +10,6 @@ using Raft.Operator.Api;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
-using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Effects.Observation;
 
@@ -32,7 +31,7 @@ internal sealed class PodTrial(IKubernetes kubernetes, TimeProvider time)
     {
         var (set, now) = (observation.StatefulSet, time.GetUtcNow());
         var hash = TemplateHash.Of(set?.Spec?.Template);
-        var mayRestart = Progress.Of(cluster) is { HasMoveBegun: true } or { AwaitsFreeNode: true };
+        var mayRestart = RecordedProgress.Of(cluster) is { HasMoveBegun: true } or { AwaitsFreeNode: true };
         if (set is null || observation.Pods.LastOrDefault(pod => mayRestart || pod.TemplateHash != hash || pod.ReplacementRequested)
             is not { } next)
         {

@@ -17,7 +17,7 @@ internal sealed class VolumeTrialReader(IKubernetesClient kubernetes, TimeProvid
 {
     public async Task<VolumeTrialView> ReadAsync(RaftCluster cluster, CancellationToken cancellationToken)
     {
-        if (!Progress.Of(cluster).HasMoveBegun || SpecValidator.Validate(cluster).Count > 0)
+        if (!RecordedProgress.Of(cluster).HasMoveBegun || SpecValidator.Validate(cluster).Count > 0)
             return new();
         var name = VolumeTrialBuilder.NameOf(cluster);
         if (await kubernetes.GetAsync<V1Pod>(name, cluster.Namespace(), cancellationToken).ConfigureAwait(false) is not { } pod

@@ -88,7 +88,8 @@ internal sealed class AccessReconciler(
             applied = await synchronizer.RunAsync(scope.Users, scope.Roles);
             if (scope.PreparesUsers)
                 return;
-            (status.AuthEnabled, status.CopiedUsers, status.CopiedRoles) = (applied.IsAuthEnabled, applied.CopiedUsers, applied.CopiedRoles);
+            status.AuthEnabled = applied.IsAuthEnabled;
+            (status.CopiedUsers, status.CopiedRoles) = (applied.CopiedUsers, applied.CopiedRoles);
             status.RootPassword = cluster.Spec.Auth?.RootPasswordSecretRef is null ? null : applied.RootProblem is null;
         }, stop);
 

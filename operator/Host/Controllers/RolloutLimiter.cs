@@ -36,7 +36,7 @@ internal sealed class RolloutLimiter(IKubernetesClient client, OperatorOptions o
     /// <param name="planned">The new status.</param>
     public async Task<bool> PermitAsync(RaftCluster cluster, RaftClusterStatus planned, CancellationToken cancellationToken)
     {
-        if (!Progress.Of(cluster, planned).IsRolling || Progress.Of(cluster).IsRolling)
+        if (!RecordedProgress.Of(cluster, planned).IsRolling || RecordedProgress.Of(cluster).IsRolling)
         {
             // Either no update is planned or the status already records it, so the in-memory permit is not needed.
             Forget(cluster);
@@ -55,7 +55,7 @@ internal sealed class RolloutLimiter(IKubernetesClient client, OperatorOptions o
             var permitted = _permitted.Keys.ToList();
             var clusters = await client.ListAsync<RaftCluster>(options.Namespace, cancellationToken: cancellationToken);
             var rolling = clusters
-                .Where(other => other.Metadata.DeletionTimestamp is null && Progress.Of(other).IsRolling)
+                .Where(other => other.Metadata.DeletionTimestamp is null && RecordedProgress.Of(other).IsRolling)
                 .Select(other => other.Metadata.Uid)
                 .Union(permitted);
             if (rolling.Count() < options.MaxRollingClusters)

@@ -24,9 +24,9 @@ internal static partial class CopiedAccess
     /// <summary>Followed by the cluster ID, it names the role that records the handover. A later standby has another ID.</summary>
     private const string Receipt = "raft.io:promoted:";
 
-    /// <summary>Once the status shows applied users, any handover is over, even if a recovery has changed the ID since.</summary>
-    public static bool AwaitsHandover(RaftCluster cluster, AccessState actual) => IsPromoted(cluster)
-        && cluster.Status.Access?.AuthEnabled is null && !actual.Roles.ContainsKey(Receipt + cluster.Status.ClusterId);
+    /// <summary>Returns the desired state for <see cref="AccessPlanner"/>, which must delete nothing before the handover.</summary>
+    public static AccessState Protect(RaftCluster cluster, AccessState desired, AccessState actual) =>
+        AwaitsHandover(cluster, actual) ? desired with { IsIncomplete = true } : desired;
 
     /// <summary>Returns the steps that follow those of <see cref="AccessPlanner"/>. Repeat this until there are none.</summary>
     /// <param name="self">The operator's user.</param>
@@ -48,21 +48,27 @@ internal static partial class CopiedAccess
     public static IEnumerable<string> ListRoles(AccessState actual) =>
         actual.Users.GetValueOrDefault(Marker, []).Where(role => !IsOwnRole(role)).Order(StringComparer.Ordinal);
 
-    /// <summary>Whether a standby has a copy of this user that may do more than is declared. A certificate would give those rights.</summary>
+    /// <summary>Whether a standby has a copy of this user that may do more than is declared.</summary>
     public static bool ExceedsDeclaration(string user, AccessState desired, AccessState actual)
     {
         var (copied, declared) = (actual.Users.GetValueOrDefault(user, []), desired.Users[user]);
-        var allowed = declared.SelectMany(role => desired.Roles.GetValueOrDefault(role) ?? actual.Roles.GetValueOrDefault(role, [])).ToList();
+        var allowed = declared.SelectMany(role => desired.Roles.GetValueOrDefault(role) ?? actual.Roles.GetValueOrDefault(role, []))
+            .ToList();
         return !declared.Contains(Root) && (copied.Contains(Root) || copied.SelectMany(role => actual.Roles.GetValueOrDefault(role, []))
             .Any(keys => !allowed.Exists(other => other.Covers(keys))));
     }
+
+    /// <summary>Once the status shows applied users, any handover is over, even if a recovery has changed the ID since.</summary>
+    private static bool AwaitsHandover(RaftCluster cluster, AccessState actual) => IsPromoted(cluster)
+        && cluster.Status.Access?.AuthEnabled is null && !actual.Roles.ContainsKey(Receipt + cluster.Status.ClusterId);
 
     private static List<AccessStep> HandOver(AccessState desired, AccessState actual, string self)
     {
         var users = actual.Users.Where(user => user.Key is not (Root or RoleMarker or Marker) && user.Key != self)
             .ExceptBy(desired.Users.Keys, user => user.Key).ToLookup(user => IsOperator(user.Key, user.Value));
         var roles = actual.Roles.Keys.Except(desired.Roles.Keys)
-            .Where(role => role is not (Root or CertificateMarker or PasswordMarker or OperatorMarker or Marker) && !IsReceipt(role)).ToList();
+            .Where(role => role is not (Root or CertificateMarker or PasswordMarker or OperatorMarker or Marker) && !IsReceipt(role))
+            .ToList();
         return
         [
             .. users[true].Select(user => new DeleteUser(user.Key)),
@@ -93,7 +99,8 @@ internal static partial class CopiedAccess
 
     /// <summary>The suffix of a certificate's name is also that of the user's own role. Other names may contain colons.</summary>
     private static string WithoutSuffix(string user, IReadOnlyList<string> roles) =>
-        user.LastIndexOf(':') is > 0 and var colon && roles.Any(role => IsOwnRole(role) && role.EndsWith(user[colon..], StringComparison.Ordinal))
+        user.LastIndexOf(':') is > 0 and var colon
+        && roles.Any(role => IsOwnRole(role) && role.EndsWith(user[colon..], StringComparison.Ordinal))
             ? user[..colon]
             : user;
 

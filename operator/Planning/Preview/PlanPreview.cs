@@ -85,7 +85,9 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
         [
             ignored?.Status == true ? ignored.Message : null,
             sleep?.Reason == HibernationReport.Pending ? $"spec.hibernated has no effect yet: {sleep.Message}" : null,
-            sleep?.Status == true && cluster.Status.Standby.IsStandby() ? $"the standby stops following; {StandbyReport.HistoryWarning}" : null,
+            sleep?.Status == true && cluster.Status.Standby.IsStandby()
+                ? $"the standby stops following; {StandbyReport.HistoryWarning}"
+                : null,
             cluster.Spec.Auth?.Enabled is not null && cluster.Status.Standby.RejectsWrites()
                 ? "spec.auth has no effect while the cluster rejects writes"
                 : null,

@@ -13,7 +13,7 @@ internal static class BootstrapCheckRule
     /// Waits if the cluster would start from retained volumes instead of <c>spec.bootstrap</c>. This check runs before the StatefulSet is
     /// created, so the old data is never served, and no pod blocks the deletion of the PVCs.
     /// </summary>
-    /// <remarks>Pods exist only if they have contradicted the record on their volumes, or if the spec has changed since their start.</remarks>
+    /// <remarks>Pods can exist if they have contradicted the record on their volumes.</remarks>
     public static Step? ExistingData(ClusterView view) => FindExistingData(view) is not { } problem ? null
         : view.Observation.StatefulSet is { Spec.Replicas: > 0 } set && StandbyRecordRule.Judge(view) == RetainedStandby.Refused
             ? new Step.Hibernate("stopping all pods, because their cluster accepts writes", set.Metadata.Name, set.Metadata.Uid)
@@ -24,7 +24,8 @@ internal static class BootstrapCheckRule
     public static AgentProblem? FindExistingData(ClusterView view)
     {
         if (view.ClusterId is not null || view.Desired.Cluster.Spec.Bootstrap is null or { Backup.Optional: true }
-            || HistoryRule.HasBootstrapped(view) || StandbyRecordRule.Judge(view) is RetainedStandby.Accepted or RetainedStandby.Unconfirmed)
+            || HistoryRule.HasBootstrapped(view)
+            || StandbyRecordRule.Judge(view) is RetainedStandby.Accepted or RetainedStandby.Unconfirmed)
             return null;
         var names = view.Desired.Names;
         var used = view.Slots.FirstOrDefault(

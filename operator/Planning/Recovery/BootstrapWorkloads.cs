@@ -25,8 +25,8 @@ internal static class BootstrapWorkloads
         var rootUser = view.Observation.Secrets.FirstOrDefault(secret => secret.Name == CertificateNames.Of(cluster).Client)?.CommonName;
         if (RestoreSource.IsImport(cluster))
         {
-            var keepsNoLimits = observed.Job is { HasLimits: false, Failure: null, StartProblem: not { Reason: AgentProblem.PodNotCreated } };
-            var follow = Follow(cluster, keepsNoLimits);
+            var follow = Follow(
+                cluster, observed.Job is { HasLimits: false, Failure: null, StartProblem: not { Reason: AgentProblem.PodNotCreated } });
             var import = new ImportTask((FollowTask)follow.Work, member, clusterId.Value, memberId.Value, AgentMounts.Scratch)
             {
                 StatusUrl = AgentBuilder.StatusUrl,
@@ -62,7 +62,7 @@ internal static class BootstrapWorkloads
         };
     }
 
-    /// <summary>The agent streams the import, and spools to disk what exceeds its queue, so its memory does not grow with the store.</summary>
+    /// <summary>The default limits suit any store, because the agent streams the import, and spools a backlog to disk.</summary>
     /// <param name="keepsNoLimits">Whether the pod of an earlier operator runs without limits. It then gets no default ones.</param>
     public static AgentWorkload Follow(RaftCluster cluster, bool keepsNoLimits)
     {

@@ -100,7 +100,8 @@ internal static class ConditionReport
 
     private static Finding Progressing(ClusterView view, Rule rule, Step step) => step switch
     {
-        { IsBookkeeping: true } when Finding.Read(view.Status.Conditions, ConditionTypes.Progressing) is { Status: true } activity => activity,
+        { IsBookkeeping: true } when Finding.Read(view.Status.Conditions, ConditionTypes.Progressing) is { Status: true } activity =>
+            activity,
         Step.Nothing nothing => new Finding(false, "Settled", nothing.Reason),
         Step.Wait wait => new Finding(rule.Phase is not (Phases.Paused or Phases.Invalid), PascalCase(rule.Name), wait.Reason),
         _ => new Finding(true, PascalCase(rule.Name), step.Reason),

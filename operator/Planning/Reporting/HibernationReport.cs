@@ -31,12 +31,12 @@ internal static class HibernationReport
     /// <summary>Returns the Hibernated condition, or null if the cluster has never been asked to park.</summary>
     public static Finding? Create(ClusterView view) => view switch
     {
-        { IsParked: true, Observation.Pods.IsEmpty: false } => new(false, Progress.Stopping, "the pods are stopping"),
+        { IsParked: true, Observation.Pods.IsEmpty: false } => new(false, RecordedProgress.Stopping, "the pods are stopping"),
         { IsParked: true } =>
             new(true, Phases.Hibernated, $"the pods are stopped; {FindLoss(view) ?? "the volumes and the Secrets remain"}"),
         { Desired.Cluster.Spec.Hibernated: true } => HibernationRule.FindObstacle(view) is { } obstacle
             ? new(false, Pending, $"the pods stop once {obstacle}")
-            : new(false, Progress.Stopping, "the pods stop once the operator can act"),
+            : new(false, RecordedProgress.Stopping, "the pods stop once the operator can act"),
         { IsWaking: true } when !HasQuorumOfVolumes(view) =>
             new(false, Phases.Waking, $"too few volumes remain{ListLostClaims(view)}"),
         { IsWaking: true } => new(false, Phases.Waking, "the members are starting"),

@@ -96,7 +96,8 @@ internal static class ReadinessReport
         var changes = conditions
             .Where(one => one.Type is ConditionTypes.StorageResized or ConditionTypes.MovingVolumes or ConditionTypes.UpToDate).ToList();
         return !view.Desired.Cluster.Spec.Paused
-            && changes.Exists(one => one.Reason is VolumeReport.Resizing or Phases.Moving or Progress.Rolling or "Pending" or "Queued")
+            && changes.Exists(one =>
+                one.Reason is VolumeReport.Resizing or Phases.Moving or RecordedProgress.Rolling or "Pending" or "Queued")
                 ? null
                 : changes.Max(one => one.LastTransitionTime);
     }

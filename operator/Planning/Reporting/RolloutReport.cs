@@ -33,7 +33,7 @@ internal static class RolloutReport
         {
             // The update counts towards the rollout limit until all updated members are healthy.
             return isActive && !view.IsComplete
-                ? new Finding(false, Progress.Rolling, "waiting for the updated members to become healthy")
+                ? new Finding(false, RecordedProgress.Rolling, "waiting for the updated members to become healthy")
                 : view.Upgrade.Image != ImageName.Of(view.Desired.Cluster.Spec)
                 ? new Finding(false, "Pending", $"the pods keep {view.Upgrade.Image}; see the {ConditionTypes.UpgradeBlocked} condition")
                 : new Finding(true, "UpToDate", "every pod has the current template");
@@ -46,8 +46,9 @@ internal static class RolloutReport
             return new Finding(false, "Queued", $"the update is queued behind other clusters; pods with an outdated template: {pods}");
         // Count the update as active only once its first step is planned, so that a blocked cluster does not delay other clusters.
         return isActive || (view.IsComplete && rule.Phase == Phases.Updating && step.Changes)
-            ? new Finding(false, Progress.Rolling, $"pods with an outdated template: {pods}")
+            ? new Finding(false, RecordedProgress.Rolling, $"pods with an outdated template: {pods}")
             : new Finding(
-                false, "Pending", $"{view.Release.Obstacle ?? "the cluster is not ready for the update"}; pods with an outdated template: {pods}");
+                false, "Pending",
+                $"{view.Release.Obstacle ?? "the cluster is not ready for the update"}; pods with an outdated template: {pods}");
     }
 }

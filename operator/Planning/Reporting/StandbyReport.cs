@@ -61,8 +61,8 @@ internal static class StandbyReport
 
     public static string DescribeFailback(ClusterView view) =>
         "To fail back once the other cluster serves, delete this RaftCluster and its PVCs "
-        + $"(`kubectl delete pvc -n {view.Desired.Names.Namespace} -l {Labels.Cluster}={view.Desired.Names.Cluster}`), create it again with "
-        + "spec.bootstrap.follow for that cluster, and promote it.";
+        + $"(`kubectl delete pvc -n {view.Desired.Names.Namespace} -l {Labels.Cluster}={view.Desired.Names.Cluster}`), create it again "
+        + "with spec.bootstrap.follow for that cluster, and promote it.";
 
     /// <summary>Whether the condition calls for a user.</summary>
     public static bool IsProblem(ClusterCondition condition) =>

@@ -47,7 +47,11 @@ internal static class VolumeReport
         }
 
         if (move.Fallback is { Class: var name })
-            return new(true, Progress.UsingPreviousClass, $"the new class has provided no volume, so a missing member gets class {name}");
+        {
+            return new(
+                true, RecordedProgress.UsingPreviousClass, $"the new class has provided no volume, so a missing member gets class {name}");
+        }
+
         if (!view.MembersKnown)
             return new(true, Phases.Moving, $"the move continues once the cluster {(view.IsParked ? "is awake" : "has a quorum")}");
         var offer = move is { State: MoveState.WithTemporary, IsApproved: false } ? VolumeMove.OfferInPlace(view.Desired.Cluster) : "";

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Operator.Api;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Rules;

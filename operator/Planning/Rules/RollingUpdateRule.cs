@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Operator.Api;
-
 namespace Raft.Operator.Planning.Rules;
 
 /// <summary>

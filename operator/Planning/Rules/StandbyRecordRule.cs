@@ -6,7 +6,7 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Rules;
 
-/// <summary>What retained volumes mean for a new RaftCluster with <c>spec.bootstrap.follow</c>.</summary>
+/// <summary>The meaning of retained volumes for a new RaftCluster with <c>spec.bootstrap.follow</c>.</summary>
 internal enum RetainedStandby
 {
     /// <summary>They could belong to a source that has been replaced, so no pod may start.</summary>
@@ -15,11 +15,11 @@ internal enum RetainedStandby
     /// <summary>They belong to a standby of the same source, which may have been promoted since.</summary>
     Accepted,
 
-    /// <summary>They rejected writes when last seen. The cluster gets its client Service only once the members have confirmed that.</summary>
+    /// <summary>They rejected writes when last seen. The client Service waits until the members have confirmed that.</summary>
     Unconfirmed,
 }
 
-/// <summary>Keeps a <see cref="StandbyRecord"/> on the PVCs, and judges it when the manifest of a deleted cluster is applied again.</summary>
+/// <summary>Keeps a <see cref="StandbyRecord"/> on the PVCs, and judges it when a deleted cluster is created again.</summary>
 internal static class StandbyRecordRule
 {
     public static Step? Decide(ClusterView view)
@@ -34,7 +34,7 @@ internal static class StandbyRecordRule
                 volume.Name, volume.Uid, new([], new() { [Labels.Standby] = current?.ToString() })));
     }
 
-    /// <summary>Returns null unless the cluster has a source in its spec, and is about to start from the volumes of an earlier one.</summary>
+    /// <summary>Returns null unless the spec has a source, and the cluster is about to start from retained volumes.</summary>
     public static RetainedStandby? Judge(ClusterView view)
     {
         if (view.ClusterId is not null || HashSource(view) is not { } source || HistoryRule.HasBootstrapped(view)
@@ -89,7 +89,7 @@ internal static class StandbyRecordRule
     private static List<VolumeView> FindVolumes(ClusterView view) =>
     [
         .. view.Observation.Volumes.Where(volume => view.ClusterId is { } id
-            ? volume.ClusterId == id
+            ? volume.ClusterId == id || (!view.Bootstrapped && volume is { Ordinal: 0, MemberId: null }) // the target of the import
             : volume.MemberId is not null && volume.ClusterUid != view.Desired.Uid),
     ];
 

@@ -17,7 +17,7 @@ internal static class VolumeMoveRule
             return null;
         if (view.Move.State == MoveState.Announced || !view.Move.IsTemplateCurrent)
             return new Step.Wait("the move begins", RequeueIntervals.Short);
-        if (view.Size <= view.Desired.Replicas && !view.Ongoing.HasFlag(Operation.MoveInPlace))
+        if (view.Size <= view.Desired.Replicas && !view.Ongoing.HasFlag(Operations.MoveInPlace))
             return null;
         if (view.PodRejection is { } cause)
             return new Step.Wait($"no member moves, because Kubernetes would reject its next pod: {cause}", RequeueIntervals.Medium);
@@ -65,7 +65,7 @@ internal static class VolumeMoveRule
     public static Step? Wait(ClusterView view) => view.Move switch
     {
         { IsActive: false } or { Leaving: [] } => null,
-        _ when view.Ongoing.HasFlag(Operation.MoveInPlace) =>
+        _ when view.Ongoing.HasFlag(Operations.MoveInPlace) =>
             new Step.Wait("the move in place waits until the members' nodes accept pods", RequeueIntervals.Medium),
         { State: MoveState.InPlace } => new Step.Wait("the move in place waits for the trial of a new volume", RequeueIntervals.Short),
         _ => new Step.Wait("the move waits for its temporary member", RequeueIntervals.Medium),

@@ -3,7 +3,6 @@
 using k8s;
 using k8s.Models;
 using Raft.Operator.Api;
-using Raft.Operator.Planning;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
 

@@ -71,7 +71,8 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
             (await unused).Dispose();
         return await (best ?? throw new PluginException("no voting member is running yet; see `kubectl raft status`"));
 
-        static bool IsVoter(Task<MemberTunnel> attempt) => attempt.Result.Probe is MemberProbe.Initialized { Status: not { IsLearner: true } };
+        static bool IsVoter(Task<MemberTunnel> attempt) =>
+            attempt.Result.Probe is MemberProbe.Initialized { Status: not { IsLearner: true } };
 
         static bool IsServing(Task<MemberTunnel> attempt) => attempt is
         {

@@ -1036,7 +1036,7 @@ spec:
                           default: 120
                       required:
                         - endpoints
-                      description: Makes the cluster a standby of etcd or of another RaftCluster, until `kubectl raft promote`. Removing the field only stops the agent, and changing it never imports again.
+                      description: Makes the cluster a standby of etcd or of another RaftCluster, until `kubectl raft promote`. Removing the field only stops the agent, and changing it never imports again. A new RaftCluster continues from the retained volumes of such a standby.
                   description: Data from which a new cluster starts. If unset, it starts empty. The field never loads data a second time.
                 recovery:
                   type: object
@@ -1135,6 +1135,83 @@ spec:
                 priorityClassName:
                   type: string
                   description: Name of the PriorityClass for the member pods.
+                agentPod:
+                  type: object
+                  properties:
+                    labels:
+                      type: object
+                      additionalProperties:
+                        type: string
+                      description: Additional pod labels. Labels set by the operator take precedence.
+                    annotations:
+                      type: object
+                      additionalProperties:
+                        type: string
+                      description: Additional pod annotations.
+                    resources:
+                      type: object
+                      properties:
+                        requests:
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-preserve-unknown-fields: true
+                          description: 'Resource requests, for example cpu: 500m, memory: 512Mi.'
+                        limits:
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-preserve-unknown-fields: true
+                          description: 'Resource limits, for example memory: 1Gi.'
+                      description: CPU and memory of each pod.
+                    securityContext:
+                      type: object
+                      properties:
+                        runAsUser:
+                          type: integer
+                          format: int64
+                          description: User ID that the containers run as. Must not be 0.
+                          minimum: 1
+                        runAsGroup:
+                          type: integer
+                          format: int64
+                          description: Group ID that the containers run as.
+                          minimum: 0
+                        fsGroup:
+                          type: integer
+                          format: int64
+                          description: ID of the group that owns the files on the volumes.
+                          minimum: 0
+                      description: User and group IDs. If unset, all IDs are 65532. On OpenShift, use an empty object.
+                    imagePullSecrets:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                      description: Secrets with credentials for the registry of the agent image.
+                    nodeSelector:
+                      type: object
+                      additionalProperties:
+                        type: string
+                      description: Labels that a node must have to run the pods.
+                    tolerations:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          effect:
+                            type: string
+                          key:
+                            type: string
+                          operator:
+                            type: string
+                          tolerationSeconds:
+                            type: integer
+                            format: int64
+                          value:
+                            type: string
+                      description: Tolerations of the pods.
+                  description: "Settings for the agent's pods that use no RaftBackupStore: those of a standby, a mirror, and a rollback from the history. The other pods have the settings of their store."
                 hibernated:
                   type: boolean
                   description: Stops all pods, and keeps the volumes, the identity and the Secrets. Backups and alerts rest until it is false again.
@@ -1615,6 +1692,16 @@ spec:
                     networkPolicy:
                       type: boolean
                       description: Whether the operator has created the NetworkPolicy.
+                    copiedUsers:
+                      type: array
+                      items:
+                        type: string
+                      description: After a promotion, the users from the source that no RaftUser has replaced. They keep their access.
+                    copiedRoles:
+                      type: array
+                      items:
+                        type: string
+                      description: After a promotion, the roles from the source that no RaftRole has replaced.
                     problem:
                       type: string
                       description: Why spec.auth, spec.networkPolicy or the users have not been applied.

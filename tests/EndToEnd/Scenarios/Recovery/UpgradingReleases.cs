@@ -112,20 +112,22 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         await streams.VerifyAsync();
     }
 
-    [Fact]
-    public async Task Upgrading_the_fifth_operator_restarts_no_pod_and_never_empties_the_Service()
+    [Theory]
+    [InlineData(Fifth)]
+    [InlineData(Sixth)]
+    public async Task Upgrading_the_operator_restarts_no_pod_and_never_empties_the_Service(string release)
     {
         await VolumeMoves.CreateOtherClassAsync(Environment);
-        await Environment.Operator.InstallReleasedAsync(Fifth, isFirstRelease: false);
-        await Sample.CreateAsync(3, Fifth);
+        await Environment.Operator.InstallReleasedAsync(release, isFirstRelease: false);
+        await Sample.CreateAsync(3, release);
         var idle = Track("idle");
-        await idle.CreateAsync(1, Fifth);
+        await idle.CreateAsync(1, release);
         var before = await ListIdleObjectsAsync();
 
-        await ChangeAsync($"upgrade the operator from {Fifth} during a move and a held upgrade", Fifth, async () =>
+        await ChangeAsync($"upgrade the operator from {release} during a move and a held upgrade", release, async () =>
         {
             await VolumeMoves.SetClassAsync(Sample, VolumeMoves.OtherClass);
-            await Until.TrueAsync("the temporary pod exists", Timeout, async () => await CountPodsAsync(Fifth) == 4);
+            await Until.TrueAsync("the temporary pod exists", Timeout, async () => await CountPodsAsync(release) == 4);
             await Sample.PatchAsync($$"""{"version": "{{Current}}", "updates": {"hold": true} }""");
             var upgrading = UpgradeAsync();
             await Until.TrueAsync("the move has ended", 2 * Timeout, async () =>
@@ -137,13 +139,13 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
             await upgrading;
         });
 
-        Assert.Equal((before, 3), (await ListIdleObjectsAsync(), await CountPodsAsync(Fifth)));
+        Assert.Equal((before, 3), (await ListIdleObjectsAsync(), await CountPodsAsync(release)));
         Assert.DoesNotContain("with the current template", await Sample.KubectlAsync(
             "get", "events", $"--field-selector=involvedObject.uid={(await Sample.ResourceAsync())["metadata"]!["uid"]}"));
 
         // The new probe also works with the old image, and without an operator.
-        await Sample.PatchAsync($$"""{"version": "{{Fifth}}", "updates": null, "podLabels": {"a": "b"} }""");
-        await Sample.WaitUntilStableAsync(3, Fifth);
+        await Sample.PatchAsync($$"""{"version": "{{release}}", "updates": null, "podLabels": {"a": "b"} }""");
+        await Sample.WaitUntilStableAsync(3, release);
         await Environment.Operator.UninstallAsync();
         await Sample.KubectlAsync("delete", "pod", "sample-1");
         await Until.NoProblemAsync("the voter is ready", Timeout, stop => Sample.Membership.GetProblemAsync(3, stop));
@@ -152,11 +154,39 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         async Task UpgradeAsync()
         {
             await Environment.Operator.InstallAsync();
-            await Sample.WaitUntilStableAsync(3, Fifth);
+            await Sample.WaitUntilStableAsync(3, release);
         }
 
         Task<string> ListIdleObjectsAsync() => idle.KubectlAsync(
             "get", "pods,statefulsets", "--selector=raft.io/cluster=idle", "-o=custom-columns=:metadata.uid,:metadata.generation");
+    }
+
+    /// <summary>A promotion from etcd stays open until a user has confirmed the stop.</summary>
+    [Fact]
+    public async Task Upgrading_the_operator_during_a_promotion_restarts_no_member()
+    {
+        await Environment.Operator.InstallReleasedAsync(Sixth, isFirstRelease: false);
+        var moved = Track("moved");
+        await using var etcd = await SourceEtcd.StartAsync(Kubernetes);
+        await etcd.Connection.KeyValue.PutAsync(new() { Key = ByteString.CopyFromUtf8("before"), Value = ByteString.CopyFromUtf8("1") });
+        var guide = new Guide(Environment, "migrate-from-etcd") { Variables = { ["SOURCE_URL"] = etcd.Url, ["RAFT_VERSION"] = Sixth } };
+        await guide.RunAsync("Start the standby");
+        await moved.PatchAsync("""{"bootstrap": {"follow": {"promotionTimeoutSeconds": 600} } }""");
+        await moved.WaitUntilStableAsync(3, Sixth);
+        await guide.RunAsync("Freeze etcd");
+        var before = await ListPodsAsync();
+
+        await Environment.Operator.InstallAsync();
+        await Until.TrueAsync("the new operator acts", Timeout, async () =>
+            (await moved.KubectlAsync("get", "pvc/data-moved-0", "-o=yaml")).Contains("raft.io/standby", StringComparison.Ordinal));
+        await etcd.StopAsync();
+        await guide.RunAsync("Complete the promotion");
+
+        await moved.WaitUntilStableAsync(3, Sixth);
+        Assert.Equal((before, "before\n1\n"), (await ListPodsAsync(), await moved.PluginAsync("get", "before")));
+
+        Task<string> ListPodsAsync() => moved.KubectlAsync(
+            "get", "pods,statefulsets", "--selector=raft.io/cluster=moved", "-o=custom-columns=:metadata.uid,:metadata.generation");
     }
 
     [Fact]

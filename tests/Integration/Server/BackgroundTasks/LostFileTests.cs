@@ -68,7 +68,8 @@ public sealed class LostFileTests
         {
             await Record.ExceptionAsync(() => kv.PutAsync(new() { Key = Key }, deadline: DateTime.UtcNow.AddSeconds(1)).ResponseAsync);
             Assert.All(cluster.Members, static member => Assert.True(member.IsRunning, member.Process!.RecentOutput));
-            return cluster.Members.TrueForAll(static member => member.Process!.Output.Contains("has been removed", StringComparison.Ordinal));
+            return cluster.Members.TrueForAll(
+                static member => member.Process!.Output.Contains("has been removed", StringComparison.Ordinal));
         });
     }
 

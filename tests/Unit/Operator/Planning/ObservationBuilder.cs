@@ -196,6 +196,15 @@ internal sealed class ObservationBuilder
     public ObservationBuilder WithCorruptAlarms(params string[] alarms) =>
         WithReports(status => status with { Errors = [.. alarms] });
 
+    /// <summary>Makes the members report the state of a standby, which their volumes already record.</summary>
+    public ObservationBuilder WithStandby(StandbyView standby)
+    {
+        var source = Agents.AgentNames.Hash(Cluster.Spec.Bootstrap!.Follow!.Endpoints.Single());
+        foreach (var ordinal in _volumes.Keys.ToList())
+            WithVolume(ordinal, volume => volume with { Standby = new(StandbyPhases.Following, source) });
+        return WithReports(report => report with { Standby = standby });
+    }
+
     public ObservationBuilder WithReports(Func<MemberReport, MemberReport> change)
     {
         foreach (var ordinal in _probes.Keys.ToList())

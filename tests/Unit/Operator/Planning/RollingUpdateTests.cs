@@ -133,11 +133,11 @@ public sealed class RollingUpdateTests
         var builder = Cluster(1).WithOutdatedPods(0);
         builder.Cluster.Status = builder.Plan().Status;
 
-        Assert.True(Progress.Of(TestResources.Cluster(), builder.WithPod(0, _ => null).Plan().Status).IsRolling);
-        Assert.True(Progress.Of(TestResources.Cluster(), builder.WithUnreachableMember(0, "ImagePullBackOff").Plan().Status).IsRolling);
+        Assert.True(IsRolling(builder.WithPod(0, _ => null)));
+        Assert.True(IsRolling(builder.WithUnreachableMember(0, "ImagePullBackOff")));
 
         builder.Cluster.Spec.Updates.Hold = true;
-        Assert.False(Progress.Of(TestResources.Cluster(), builder.Plan().Status).IsRolling);
+        Assert.False(IsRolling(builder));
 
         builder.Cluster.Spec.Updates.Hold = false;
         builder.WithStatus(0).WithPod(0, pod => pod with { Ready = true, Problem = null });
@@ -153,7 +153,7 @@ public sealed class RollingUpdateTests
 
         Assert.All(
             [conflicting, invalid, Cluster().WithUnknownMemberList(), Cluster().WithUnreachableMember(2, "Unschedulable")],
-            builder => Assert.False(Progress.Of(TestResources.Cluster(), builder.WithOutdatedPods(0, 1, 2).Plan().Status).IsRolling));
+            builder => Assert.False(IsRolling(builder.WithOutdatedPods(0, 1, 2))));
     }
 
     [Fact]
@@ -214,4 +214,6 @@ public sealed class RollingUpdateTests
             configure?.Invoke(spec);
         }),
         members);
+
+    private static bool IsRolling(ObservationBuilder builder) => RecordedProgress.Of(builder.Cluster, builder.Plan().Status).IsRolling;
 }

@@ -115,6 +115,6 @@ public sealed class StandbyTests
         return new ObservationBuilder(cluster)
         {
             Bootstrap = new() { Image = new("agent:1"), FollowAgent = new("follow", "uid") { OwnerUid = TestResources.ClusterUid } },
-        }.WithReports(report => report with { Standby = standby });
+        }.WithStandby(standby);
     }
 }

@@ -60,13 +60,14 @@ internal sealed record ClusterOperation(string Name, Func<OperatorSimulation, Ac
             run.Standby.Restart();
             run.Standby.IsSourceRunning = false;
         }),
+        Once("delete and reapply the manifest", run => run.Reapply()),
         Set("remove the source", spec => spec.Bootstrap, (spec, value) => spec.Bootstrap = value, null),
         Set("change the source", spec => spec.Bootstrap, (spec, value) => spec.Bootstrap = value, Follow("http://other:2379")),
     ];
 
     public static BootstrapSpec Follow(string url) => new() { Follow = new() { Endpoints = [url] } };
 
-    public static ClusterOperation Named(string name) => All.Single(operation => operation.Name == name);
+    public static ClusterOperation Named(string name) => All.Concat(OfStandby).Single(operation => operation.Name == name);
 
     public static void Damage(OperatorSimulation run)
     {
@@ -115,12 +116,7 @@ internal sealed record ClusterOperation(string Name, Func<OperatorSimulation, Ac
 
     private static void Recreate(OperatorSimulation run)
     {
-        DeleteStatefulSet(run);
-        run.Kubernetes.Objects.Clear();
-        run.Standby.DeleteWithOwner();
-        foreach (var claim in run.Kubernetes.Claims.Values)
-            (claim.ClusterUid, claim.WasRetained) = ("earlier", true);
-        (run.Cluster.Status, run.Cluster.Metadata.Annotations) = (new(), null);
+        run.Reapply();
         run.ChangeSpec(spec => spec.Storage.StorageClassName = null);
     }
 }

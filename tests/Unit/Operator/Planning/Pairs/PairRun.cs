@@ -32,6 +32,8 @@ internal sealed class PairRun
     /// <summary>False after a cordon, scaling, a lost volume or a recreation. Only a finished move promises the spread.</summary>
     private bool _canSpread = true;
 
+    private bool _hasChangedSource;
+
     public PairRun(NodePool pool, int seed, bool isStandby = false)
     {
         _run = new(seed, TestResources.Cluster(configure: spec =>
@@ -56,7 +58,7 @@ internal sealed class PairRun
     /// <summary>Longer than the operator waits for a pod. Once it has stalled, shorter than the pause before it tries again.</summary>
     private TimeSpan Patience => TimeSpan.FromMinutes(Remedy is null && _run.Cluster.Status.Withdrawal is null ? 12 : 4);
 
-    /// <summary>A recreated standby must not import over its data, so the operator does nothing until the user decides.</summary>
+    /// <summary>A promoted cluster that is recreated with another source waits for its user.</summary>
     private bool HasExistingData =>
         Finding.Read(_run.Cluster.Status.Conditions, ConditionTypes.BootstrapFailed) is { Status: true, Reason: "ExistingData" };
 
@@ -112,6 +114,7 @@ internal sealed class PairRun
     {
         _run.Log($"user: {operation}");
         var revert = operation.Start(_run);
+        _hasChangedSource |= operation.Name == "change the source";
         _canSpread &= Spec.Replicas == 3 && !Nodes.Exists(node => node.IsCordoned) && _run.Cluster.Status.Bootstrapped == true;
         _canSpread &= _run.Raft.Voters.All(voter =>
             _run.Kubernetes.Claims.GetValueOrDefault(voter.Ordinal)?.Disk is { Member: not null, ExitCode: 0 });
@@ -197,7 +200,7 @@ internal sealed class PairRun
             _run.ChangeSpec(spec => spec.Version = version.Groups[1].Value);
         else if (remedy.Contains("correct spec.version", StringComparison.Ordinal))
             _run.ChangeSpec(spec => spec.Version = "1");
-        else if (remedy.Contains("To keep its data, remove spec.bootstrap", StringComparison.Ordinal))
+        else if (remedy.Contains("remove spec.bootstrap to start from it", StringComparison.Ordinal) && _hasChangedSource)
             _run.ChangeSpec(spec => spec.Bootstrap = null);
         else if (remedy.Contains("check the storage class", StringComparison.Ordinal))
             _run.ChangeSpec(spec => spec.Storage.StorageClassName = "fast");

@@ -37,6 +37,15 @@ public sealed class PairTests(ITestOutputHelper output)
     [Fact]
     public void Any_two_operations_on_a_standby_keep_the_promises() => RunSample(OfStandby.Value);
 
+    /// <summary>The seed selects etcd or a RaftCluster as the source.</summary>
+    [Fact]
+    public void The_manifest_can_be_reapplied_at_each_step_of_a_promotion() => Run(
+        from first in ClusterOperation.OfStandby.Where(operation => operation.Name.StartsWith("promote", StringComparison.Ordinal))
+        from seed in Enumerable.Range(0, 2)
+        from step in Enumerable.Range(0, new PairRun(NodePool.All[0], seed, isStandby: true).CountSteps(first) + 1)
+        from reverted in new[] { Reverted.Neither, Reverted.First }
+        select new Case(NodePool.All[0], first, step, ClusterOperation.Named("delete and reapply the manifest"), reverted, seed, true));
+
     /// <summary>Release 0.4.0 fails in each of these pairs.</summary>
     [Theory]
     [InlineData(0, "hold an upgrade", 1, "move")]

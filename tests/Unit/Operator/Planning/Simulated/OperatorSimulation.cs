@@ -127,7 +127,7 @@ internal sealed class OperatorSimulation
             Objects = [.. Kubernetes.Objects],
             Secrets = [.. Secrets],
             Comparison = Kubernetes.Now - _comparison?.StartedAt >= HashDuration ? _comparison! with { Verdict = Verdict } : _comparison,
-            VolumeTrial = Progress.Of(Cluster).HasMoveBegun ? _trial : new(),
+            VolumeTrial = RecordedProgress.Of(Cluster).HasMoveBegun ? _trial : new(),
             Warnings = pods.Where(pod => Kubernetes.Claims.GetValueOrDefault(pod.Ordinal)?.CanBind == false)
                 .ToImmutableDictionary(pod => pod.Ordinal, _ => "check the storage class"),
             Nodes = [.. Kubernetes.Scheduler.Nodes.Select(node => node.View())],
@@ -432,6 +432,21 @@ internal sealed class OperatorSimulation
             Execute(Plan().Step);
             Tick();
         }
+    }
+
+    /// <summary>Deletes the RaftCluster with everything that it owns, and creates it again with the same spec. The PVCs remain.</summary>
+    public void Reapply()
+    {
+        Kubernetes.StatefulSet = null;
+        Kubernetes.Pods.Clear();
+        Agent.Delete(Agent.Job?.Uid ?? "");
+        Tick();
+        Kubernetes.Objects.Clear();
+        Standby.DeleteWithOwner();
+        foreach (var claim in Kubernetes.Claims.Values)
+            (claim.ClusterUid, claim.WasRetained) = ("earlier", true);
+        (Cluster.Status, Cluster.Metadata.Annotations) = (new(), null);
+        ChangeSpec(static _ => { });
     }
 
     /// <summary>Discards the state that the operator has only in memory.</summary>

@@ -14,6 +14,7 @@ internal sealed class StandbyAgent(OperatorSimulation run)
     private string? _phase;
     private long _attempt;
     private bool _isRequested;
+    private bool _wasForced;
 
     /// <summary>Whether the current agent has checked the frozen source while that was running.</summary>
     private bool _hasWatched;
@@ -61,6 +62,9 @@ internal sealed class StandbyAgent(OperatorSimulation run)
         _phase = Following;
     }
 
+    /// <summary>Makes the cluster a frozen source, or releases it.</summary>
+    public void SetFrozen(bool isFrozen) => _phase = isFrozen ? Frozen : null;
+
     /// <summary>Sets the annotation as the plugin does, from the status that the operator has last written.</summary>
     public void Request(PromotionAction action)
     {
@@ -101,6 +105,7 @@ internal sealed class StandbyAgent(OperatorSimulation run)
 
     public void Tick()
     {
+        Assert.True(_phase != Promoted || _wasForced || IsSourceFrozen, "both clusters accept writes after a planned promotion");
         if (Deployment is null || run.Raft.LeaderId is null)
             return;
         if (!IsSourceRunning)
@@ -126,7 +131,7 @@ internal sealed class StandbyAgent(OperatorSimulation run)
         if (request.Action == PromotionAction.Force)
         {
             Assert.False(View!.Status.SourceResponds, "a forced promotion is requested while the source is running");
-            _phase = Promoted;
+            (_phase, _wasForced) = (Promoted, true);
         }
         else if (request.Action == PromotionAction.Cancel && request.Number == _attempt && _phase != Promoted)
         {

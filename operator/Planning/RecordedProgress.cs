@@ -9,7 +9,7 @@ namespace Raft.Operator.Planning;
 /// The planner's memory of its operations, which survives a restart of the operator. It is stored in conditions, which users also read.
 /// No decision reads them in another way, so a report may change anything that this type does not read.
 /// </summary>
-internal sealed record Progress
+internal sealed record RecordedProgress
 {
     /// <summary>The reason of the condition UpToDate during a rolling update.</summary>
     public const string Rolling = "Rolling";
@@ -42,7 +42,7 @@ internal sealed record Progress
     public bool AwaitsFreeNode { get; private init; }
 
     /// <param name="status">Another status than that of the cluster, such as a planned one.</param>
-    public static Progress Of(RaftCluster cluster, RaftClusterStatus? status = null)
+    public static RecordedProgress Of(RaftCluster cluster, RaftClusterStatus? status = null)
     {
         status ??= cluster.Status;
         var (move, update) = (Find(ConditionTypes.MovingVolumes), Find(ConditionTypes.UpToDate));
