@@ -39,8 +39,6 @@ internal static class AgentBuilder
         return new() { Requests = given.Requests, Limits = limits };
     }
 
-    public static bool HasLimits(V1PodTemplateSpec? template) => template?.Spec?.Containers is [{ Resources.Limits.Count: > 0 }, ..];
-
     /// <summary>Builds a Job that makes one attempt. The operator decides whether to retry.</summary>
     public static V1Job Job(AgentWorkload workload, AgentImage image)
     {
@@ -76,18 +74,24 @@ internal static class AgentBuilder
         };
     }
 
-    private static V1ObjectMeta Metadata(AgentWorkload workload, V1PodTemplateSpec template) => new()
+    private static V1ObjectMeta Metadata(AgentWorkload workload, V1PodTemplateSpec template)
     {
-        Name = workload.Name,
-        NamespaceProperty = workload.Owner.Namespace(),
-        Labels = LabelsOf(workload),
-        Annotations = new Dictionary<string, string>
+        var annotations = new Dictionary<string, string>
         {
             [AgentNames.OwnerAnnotation] = AgentNames.OwnerKey(workload.Owner),
             [Labels.TemplateHash] = TemplateHash.Of(template)!,
-        },
-        OwnerReferences = [workload.Owner.MakeOwnerReference() with { Controller = true }],
-    };
+        };
+        if (template.Spec.Containers[0].Resources?.Limits is not null)
+            annotations[AgentNames.LimitsAnnotation] = "true";
+        return new()
+        {
+            Name = workload.Name,
+            NamespaceProperty = workload.Owner.Namespace(),
+            Labels = LabelsOf(workload),
+            Annotations = annotations,
+            OwnerReferences = [workload.Owner.MakeOwnerReference() with { Controller = true }],
+        };
+    }
 
     private static Dictionary<string, string> LabelsOf(AgentWorkload workload) => new()
     {

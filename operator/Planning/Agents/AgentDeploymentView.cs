@@ -31,7 +31,7 @@ internal sealed record AgentDeploymentView(string Name, string Uid)
         {
             OwnerUid = deployment.GetController()?.Uid,
             TemplateHash = hash,
-            HasLimits = AgentBuilder.HasLimits(deployment.Spec?.Template),
+            HasLimits = deployment.GetAnnotation(AgentNames.LimitsAnnotation) is not null,
             PodIp = pod?.FindContainer()?.State?.Running is null ? null : pod.Status?.PodIP,
             StartProblem = rejected is null ? pod?.FindStartProblem() : new AgentProblem(AgentProblem.PodNotCreated, rejected.Message),
         };

@@ -57,7 +57,7 @@ internal sealed record AgentJobView(string Name, string Uid)
             OwnerUid = job.GetController()?.Uid,
             TemplateHash = job.GetAnnotation(Labels.TemplateHash),
             CreatedAt = createdAt,
-            HasLimits = AgentBuilder.HasLimits(job.Spec?.Template),
+            HasLimits = job.GetAnnotation(AgentNames.LimitsAnnotation) is not null,
             Terminating = job.DeletionTimestamp() is not null,
             IsRestorable = job.GetLabel(AgentNames.NoBackupLabel) is null,
             Result = result,

@@ -114,7 +114,7 @@ internal static class StandbyReport
         var (reason, cause) = standby switch
         {
             { Status.Phase: StandbyPhases.Stalled } => (StandbyPhases.Stalled, standby.Problem),
-            { HasAgent: true } => ("SourceUnreachable", standby.Problem ?? "the source does not respond"),
+            { HasAgent: true } => ("SourceUnreachable", $"{standby.Problem ?? "the source does not respond"}{NameSource(view)}"),
             _ when StandbyRule.FindAgentProblem(view) is { } problem => (problem.Reason, problem.Message),
             _ => ("AgentNotRunning", $"no agent reports; see `kubectl logs deployment/{view.Desired.Names.FollowDeployment}`"),
         };
@@ -125,6 +125,9 @@ internal static class StandbyReport
         var force = status.SourceResponds ? $"A forced promotion is refused: {StandbyRule.ForceRefusal}" : OfferForce(view, standby);
         return new(false, reason, $"{state} {force}");
     }
+
+    private static string NameSource(ClusterView view) =>
+        view.Desired.Cluster.Spec.Bootstrap?.Follow is { } follow ? $" (source: {string.Join(", ", follow.Endpoints)})" : "";
 
     private static string OfferForce(ClusterView view, StandbyView standby)
     {

@@ -62,7 +62,8 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
     {
         if (Job is not null)
             return;
-        Job = AgentJobView.From(job, pod: null, isNodeLost: false, kubernetes.Now) with { Uid = kubernetes.NextUid() };
+        var cached = job with { Spec = null };
+        Job = AgentJobView.From(cached, pod: null, isNodeLost: false, kubernetes.Now) with { Uid = kubernetes.NextUid() };
         var task = AgentProtocol.DecodeTask(job.Spec.Template.Spec.Containers[0].Env[0].Value);
         Attempts.Add(task is ImportTask import ? new(null!, null!, import.Member, import.ClusterId, import.MemberId) : (RestoreTask)task);
         (_sent, _isImport) = (0, task is ImportTask);

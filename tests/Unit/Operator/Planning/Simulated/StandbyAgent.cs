@@ -82,7 +82,8 @@ internal sealed class StandbyAgent(OperatorSimulation run)
             case StandbyStep.ApplyFollowAgent apply:
                 Assert.True(_phase != Promoted, "an agent is started for a promoted cluster");
                 Assert.False(IsEtcdDrained && _hasWatched, "the agent is restarted while it vouches for etcd");
-                Deployment = AgentDeploymentView.From(apply.Deployment, []) with { Uid = Deployment?.Uid ?? run.Kubernetes.NextUid() };
+                var cached = apply.Deployment with { Spec = null };
+                Deployment = AgentDeploymentView.From(cached, []) with { Uid = Deployment?.Uid ?? run.Kubernetes.NextUid() };
                 break;
             case StandbyStep.DeleteFollowAgent delete when delete.Uid == Deployment?.Uid:
                 Assert.True(_phase == Promoted || !IsSourceFrozen, "the agent is deleted before it has released the source");
