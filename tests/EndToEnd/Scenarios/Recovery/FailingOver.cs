@@ -48,11 +48,12 @@ public sealed class FailingOver(SampleCluster shared) : RecoveryScenario(shared)
             });
             await AssertHasAllWritesAsync(Sample);
 
+            await standby.KubectlAsync("delete", "raftuser", "app-standby", "pw-standby");
             await standby.DeleteWithRetainedVolumesAsync();
             await CreateStandbyAsync();
             await WithApplicationsAsync("sample", async awaitWrites =>
             {
-                await DiscardSampleAsync();
+                await Sample.KubectlAsync("delete", "raftcluster", "sample");
                 await StandbyGuide.RunAsync("Promote it by force");
                 await awaitWrites("standby");
             });
