@@ -127,6 +127,9 @@ internal sealed class TaskRunner(ILogger logger)
                     return new() { Restore = imported };
                 }
 
+            case SuccessorTask successor:
+                return new() { IsReplaced = await SuccessorCheck.RunAsync(successor, cancellationToken) };
+
             case FollowTask follow:
                 await SourceFollower.RunUntilStoppedAsync(follow, logger, cancellationToken);
                 return new();

@@ -20,6 +20,9 @@ public sealed record AgentResult : AgentMessage
     /// <summary>True if an optional restore has found no backup.</summary>
     public bool? StartedEmpty { get; init; }
 
+    /// <summary>Set by <see cref="SuccessorTask"/>. True if a standby of the cluster has been promoted.</summary>
+    public bool? IsReplaced { get; init; }
+
     public StoreContents? Contents { get; init; }
 
     /// <summary>Set by <see cref="RollbackTask"/>, also if it has failed.</summary>

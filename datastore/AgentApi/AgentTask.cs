@@ -18,6 +18,7 @@ namespace Raft.AgentApi;
 [JsonDerivedType(typeof(RollbackTask), "rollback")]
 [JsonDerivedType(typeof(ImportTask), "import")]
 [JsonDerivedType(typeof(FollowTask), "follow")]
+[JsonDerivedType(typeof(SuccessorTask), "successor")]
 public abstract record AgentTask : AgentMessage
 {
     /// <summary>The file that receives the <see cref="AgentResult"/>.</summary>

@@ -24,3 +24,10 @@ public sealed record ImportTask(FollowTask Follow, MemberAccess Member, ulong Cl
     /// <summary>The user that gets the root role if the source enables authentication.</summary>
     public string? RootUser { get; init; }
 }
+
+/// <summary>
+/// Asks the former source of a promoted cluster whether it has taken over in turn; see <see cref="AgentResult.IsReplaced"/>. Fails if
+/// something listens at its endpoints, but cannot be read.
+/// </summary>
+/// <param name="ClusterId">ID of the promoted cluster.</param>
+public sealed record SuccessorTask(FollowTask Follow, ulong ClusterId) : AgentTask;

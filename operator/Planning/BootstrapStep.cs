@@ -15,6 +15,9 @@ internal abstract record BootstrapStep(string Reason) : Step(Reason)
         public override bool IsDestructive => true;
     }
 
+    /// <summary>Creates the Job that looks for a successor of a promoted cluster. It has the name of the restore Job.</summary>
+    public sealed record CheckSource(string Reason, V1Job Job) : BootstrapStep(Reason);
+
     public sealed record DeleteRestoreJob(string Reason, string Uid) : BootstrapStep(Reason)
     {
         /// <summary>True, because the Job may have initialized the member after the member was observed.</summary>

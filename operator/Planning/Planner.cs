@@ -51,6 +51,7 @@ internal static class Planner
             new("certificates", AuthorityRetentionRule.Decide, Needs: static view => view.IsParked) { ReadsSecrets = true },
             new("hibernation", HibernationRule.Rest),
             new("existing data", BootstrapCheckRule.ExistingData),
+            new("existing data", SuccessorRule.Decide),
             new("volume expansion", VolumeExpansionRule.ExpandClaim),
             new("claim template", ClaimRule.ReplaceTemplate, Needs: Dependencies.CanReplacePods),
             new("stateful set", StatefulSetRule.Decide),

@@ -106,9 +106,12 @@ internal sealed class UserSynchronizer(
                 "a Secret would give full access to the standby; enable authentication in the source, or wait for the promotion"),
             (false, null) =>
                 new(false, "AuthDisabled", $"permissions need authentication; set spec.auth.enabled in RaftCluster {cluster.Name()}"),
-            (true, _) when IsStandby && !DeclaredAccess.UsesPassword(user) && CopiedAccess.ExceedsDeclaration(name, desired, actual) => new(
+
+            // Only a generated password is certain not to be that of the copied user.
+            _ when DeclaredAccess.UsesPassword(user) && user.Spec.PasswordSecretRef is null => null,
+            (true, _) when IsStandby && CopiedAccess.ExceedsDeclaration(name, desired, actual) => new(
                 false, "CopyHasMoreRights",
-                $"a certificate for '{name}' would have the wider rights of the source's user; declare those, or use another spec.name"),
+                $"the Secret could give the wider rights of the source's user '{name}'; declare those, or use another spec.name"),
             _ => null,
         };
 

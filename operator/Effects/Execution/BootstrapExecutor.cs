@@ -18,6 +18,7 @@ internal sealed class BootstrapExecutor(IdentityRecorder recorder, VolumeWriter 
         var execution = step switch
         {
             BootstrapStep.StartRestore start => StartRestoreAsync(live, start, cancellationToken),
+            BootstrapStep.CheckSource check => agents.CreateAsync(check.Job, cancellationToken),
             BootstrapStep.DeleteRestoreJob job => agents.DeleteAsync<V1Job>(names.Namespace, names.RestoreJob, job.Uid, cancellationToken),
             BootstrapStep.CompleteRestore job => agents.DeleteAsync<V1Job>(names.Namespace, names.RestoreJob, job.Uid, cancellationToken),
             BootstrapStep.ApplyMirror mirror => agents.ApplyAsync(mirror.Deployment, cancellationToken),

@@ -69,7 +69,7 @@ internal static class AgentMounts
         {
             // With an optional mount, the agent starts and reports which file is missing. Otherwise, the pod would stay in
             // ContainerCreating.
-            var isOptional = !workload.Secrets.Contains(name);
+            var isOptional = workload.HasOptionalSecrets || !workload.Secrets.Contains(name);
             var mode = Objects.PodTemplateBuilder.SecretMode(workload.Ids);
             var secret = new V1SecretVolumeSource { SecretName = name, DefaultMode = mode, Optional = isOptional };
             yield return (new V1Volume { Name = $"secret-{index}", Secret = secret }, Secret(name));

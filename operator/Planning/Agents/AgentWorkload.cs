@@ -32,6 +32,9 @@ internal sealed record AgentWorkload(IKubernetesObject<V1ObjectMeta> Owner, stri
     /// <summary>Additional Secrets, each of which is mounted at <see cref="AgentMounts.Secret"/>.</summary>
     public IReadOnlyList<string> Secrets { get; init; } = [];
 
+    /// <summary>Whether the pod starts even if some of <see cref="Secrets"/> are missing.</summary>
+    public bool HasOptionalSecrets { get; init; }
+
     /// <summary>The pod settings of the store or, without one, of the cluster.</summary>
     public AgentPodSpec? Pod => Store is null ? Cluster?.Spec.AgentPod : Store.Spec.Pod;
 

@@ -25,7 +25,7 @@ internal static class BootstrapCheckRule
     {
         if (view.ClusterId is not null || view.Desired.Cluster.Spec.Bootstrap is null or { Backup.Optional: true }
             || HistoryRule.HasBootstrapped(view)
-            || StandbyRecordRule.Judge(view) is RetainedStandby.Accepted or RetainedStandby.Unconfirmed)
+            || StandbyRecordRule.Judge(view) is not (null or RetainedStandby.Refused))
             return null;
         var names = view.Desired.Names;
         var used = view.Slots.FirstOrDefault(
@@ -33,10 +33,13 @@ internal static class BootstrapCheckRule
         if (used is null)
             return null;
         var serve = $"kubectl patch -n {names.Namespace} raftcluster {names.Cluster} --type=merge -p '{{\"spec\":{{\"bootstrap\":null}}}}'";
+        var cause = StandbyRecordRule.IsReplaced(view)
+            ? "Its standby has been promoted, but it would accept writes too."
+            : "It is not known to be frozen, or a standby of this source, so it may accept writes.";
         var keep = view.Desired.Cluster.Spec.Bootstrap.Follow is null
             ? $"To keep its data, remove spec.bootstrap or use another name for the RaftCluster. To start from it, run: {serve}."
-            : "It is not known to be frozen, or a standby of this source, so it may accept writes. To keep its data, use another name for "
-                + $"the RaftCluster. Only if no other cluster has replaced it, remove spec.bootstrap to start from it: {serve}.";
+            : $"{cause} To keep its data, use another name for the RaftCluster. Only if no other cluster serves in its place, remove "
+                + $"spec.bootstrap to start from it: {serve}.";
         return new(
             "ExistingData",
             $"PVC {names.Claim(used.Ordinal)} was used by an earlier cluster. {keep} To discard its data, run: "

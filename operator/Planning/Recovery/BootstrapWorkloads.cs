@@ -82,6 +82,13 @@ internal static class BootstrapWorkloads
         };
     }
 
+    public static AgentWorkload Successor(RaftCluster cluster, ClusterId promoted)
+    {
+        var follow = Follow(cluster, keepsNoLimits: false);
+        var task = new SuccessorTask((FollowTask)follow.Work, promoted.Value);
+        return follow with { Name = ClusterNames.Of(cluster).RestoreJob, Work = task, HasOptionalSecrets = true };
+    }
+
     public static bool IsCutoverRequested(RaftCluster cluster) =>
         cluster.Spec.Bootstrap?.Etcd?.Mode == EtcdBootstrapSpec.Copy || cluster.GetAnnotation(Labels.Cutover) == "true";
 

@@ -12,8 +12,11 @@ internal enum RetainedStandby
     /// <summary>They could belong to a source that has been replaced, so no pod may start.</summary>
     Refused,
 
-    /// <summary>They belong to a standby of the same source, which may have been promoted since.</summary>
+    /// <summary>They belong to a standby of the same source, or have passed one of the following two checks.</summary>
     Accepted,
+
+    /// <summary>Their cluster has been promoted from the same source. It starts once an agent has found no successor there.</summary>
+    Unchecked,
 
     /// <summary>They rejected writes when last seen. The client Service waits until the members have confirmed that.</summary>
     Unconfirmed,
@@ -22,17 +25,11 @@ internal enum RetainedStandby
 /// <summary>Keeps a <see cref="StandbyRecord"/> on the PVCs, and judges it when a deleted cluster is created again.</summary>
 internal static class StandbyRecordRule
 {
-    public static Step? Decide(ClusterView view)
-    {
-        if (!TryFindCurrent(view, out var current))
-            return null;
-        return view.Deferred.FirstDue(
-            from volume in FindVolumes(view)
-            where !volume.Terminating && volume.Standby != current
-            select new Step.UpdateClaimMetadata(
-                $"recording on {volume.Name} that the cluster is {current?.Phase.ToLowerInvariant() ?? "not frozen"}",
-                volume.Name, volume.Uid, new([], new() { [Labels.Standby] = current?.ToString() })));
-    }
+    /// <summary>No hash equals this source.</summary>
+    private static readonly StandbyRecord Replaced = new(StandbyPhases.Promoted, "replaced");
+
+    public static Step? Decide(ClusterView view) =>
+        TryFindCurrent(view, out var current) ? Update(view, current, $"is {current?.Phase.ToLowerInvariant() ?? "not frozen"}") : null;
 
     /// <summary>Returns null unless the spec has a source, and the cluster is about to start from retained volumes.</summary>
     public static RetainedStandby? Judge(ClusterView view)
@@ -43,7 +40,11 @@ internal static class StandbyRecordRule
         return FindLatest(volumes) switch
         {
             _ when volumes.Exists(volume => volume.ClusterId != first.ClusterId) => RetainedStandby.Refused,
-            { } record when record.Source == source => RetainedStandby.Accepted,
+            { Phase: StandbyPhases.Following } record when record.Source == source => RetainedStandby.Accepted,
+            { Phase: StandbyPhases.Promoted } record when record.Source == source && !IsReplaced(view) =>
+                view.Observation.Bootstrap.Job is { Result.IsReplaced: false } job && job.OwnerUid == view.Desired.Uid
+                    ? RetainedStandby.Accepted
+                    : RetainedStandby.Unchecked,
             null or { Phase: StandbyPhases.Promoted } => RetainedStandby.Refused,
             _ => FindUpToDateLeader(view)?.Standby?.Status.RejectsWrites() == true ? RetainedStandby.Accepted : RetainedStandby.Unconfirmed,
         };
@@ -55,9 +56,24 @@ internal static class StandbyRecordRule
             RequeueIntervals.Short)
         : null;
 
+    /// <summary>The refusal must outlast the successor's reachability, so it goes into the record.</summary>
+    public static Step? RecordReplacement(ClusterView view) => Update(view, Replaced, "has been replaced");
+
+    public static bool IsReplaced(ClusterView view) => FindVolumes(view).Exists(volume => volume.Standby == Replaced);
+
+    /// <summary>Returns the ID of the cluster on the retained volumes.</summary>
+    public static ClusterId FindClusterId(ClusterView view) => FindVolumes(view)[0].ClusterId ?? default;
+
     /// <summary>Whether the cluster has been a standby of the source in its spec.</summary>
     public static bool HasFollowedSource(ClusterView view) =>
         (TryFindCurrent(view, out var current) ? current : FindLatest(FindVolumes(view)))?.Source == HashSource(view);
+
+    private static Step? Update(ClusterView view, StandbyRecord? record, string state) => view.Deferred.FirstDue(
+        from volume in FindVolumes(view)
+        where !volume.Terminating && volume.Standby != record
+        select new Step.UpdateClaimMetadata(
+            $"recording on {volume.Name} that the cluster {state}",
+            volume.Name, volume.Uid, new([], new() { [Labels.Standby] = record?.ToString() })));
 
     /// <summary>Returns false while the state of the cluster is unknown. An ordinary cluster has no record.</summary>
     private static bool TryFindCurrent(ClusterView view, out StandbyRecord? current)

@@ -49,8 +49,8 @@ internal sealed record ClusterSummary(
             survey.Tolerance, status.Access?.AuthEnabled, status.Backup?.LastVerifiedAt, status.Backup?.Recoverable, survey.Members,
             problems, survey.Notice, staleness is null ? null : true, status.Backup?.Former, status.Standby)
         {
-            CopiedUsers = status.Access?.CopiedUsers,
-            CopiedRoles = status.Access?.CopiedRoles,
+            CopiedUsers = status.Standby.RejectsWrites() ? null : status.Access?.CopiedUsers,
+            CopiedRoles = status.Standby.RejectsWrites() ? null : status.Access?.CopiedRoles,
         };
     }
 

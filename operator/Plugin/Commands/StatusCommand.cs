@@ -68,7 +68,7 @@ internal static class StatusCommand
         _ when summary.Standby.IsStandby() => "as in the source; spec.auth and RaftUsers apply from the promotion on",
         true => "enabled",
         false => "disabled",
-        null => "not managed",
+        null => summary.Standby.RejectsWrites() ? "as before the freeze" : "not managed",
     };
 
     private static void Print(ClusterSummary summary)

@@ -53,10 +53,18 @@ public sealed class FailingOver(SampleCluster shared) : RecoveryScenario(shared)
             await CreateStandbyAsync();
             await WithApplicationsAsync("sample", async awaitWrites =>
             {
-                await Sample.KubectlAsync("delete", "raftcluster", "sample");
+                await Sample.KubectlAsync("delete", "raftcluster", "sample", "--cascade=foreground");
                 await StandbyGuide.RunAsync("Promote it by force");
                 await awaitWrites("standby");
             });
+
+            // The old source was promoted once, and its manifest is unchanged.
+            await Kubernetes.ApplyAsync($$"""
+                {{Sample.Manifest(3)}}
+                  bootstrap: {follow: {endpoints: ["https://standby-client:2379"], tlsSecretRef: {name: standby-client-tls} } }
+                """);
+            await Resource(Sample).WaitForConditionAsync("BootstrapFailed", reason: "ExistingData", message: "standby has been promoted");
+            Assert.Empty(await Sample.Membership.PodsAsync());
         }
         finally
         {

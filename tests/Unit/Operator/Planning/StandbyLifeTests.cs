@@ -65,6 +65,36 @@ public sealed class StandbyLifeTests
     }
 
     [Fact]
+    public void A_promoted_cluster_whose_standby_has_taken_over_starts_no_pod_even_after_that_has_gone_silent()
+    {
+        var run = Promote();
+        run.Agent.HasSuccessor = true;
+        run.Reapply();
+        run.Run(70);
+
+        run.Agent.HasSuccessor = false;
+        run.Reapply();
+        run.Run(70);
+
+        Assert.Null(run.Kubernetes.StatefulSet);
+        Assert.Contains("Its standby has been promoted", Read(run, ConditionTypes.Stalled)?.Message);
+    }
+
+    [Fact]
+    public void A_promoted_cluster_waits_while_a_possible_successor_cannot_be_read()
+    {
+        var run = Promote();
+        run.Agent.Defect = AgentApi.AgentFailureReason.SourceUnusable;
+        run.Reapply();
+
+        run.Run(70);
+        Assert.Equal((null, true), (run.Kubernetes.StatefulSet, run.Steps.OfType<BootstrapStep.CheckSource>().Count() > 1));
+
+        run.Agent.Defect = null;
+        run.Settle();
+    }
+
+    [Fact]
     public void A_frozen_source_names_the_way_back_first_and_stays_frozen_when_it_is_reapplied_as_a_standby()
     {
         var run = Freeze();

@@ -51,6 +51,9 @@ internal sealed class RecoveryEffects(OperatorSimulation simulation)
                 if (!isInterrupted)
                     simulation.Agent.Start(start.Job);
                 break;
+            case BootstrapStep.CheckSource check when !isInterrupted:
+                simulation.Agent.Check(check.Job);
+                break;
             case BootstrapStep.DeleteRestoreJob job when !isInterrupted:
                 simulation.Agent.Delete(job.Uid);
                 break;

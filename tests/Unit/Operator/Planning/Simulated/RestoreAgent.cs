@@ -31,6 +31,8 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
     /// <summary>The failure with which each attempt ends, or null if the stored data is usable.</summary>
     public AgentFailureReason? Defect { get; set; }
 
+    public bool HasSuccessor { get; set; }
+
     public long? ReachableIndex { get; set; }
 
     public string? Warning { get; set; }
@@ -67,6 +69,17 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
         var task = AgentProtocol.DecodeTask(job.Spec.Template.Spec.Containers[0].Env[0].Value);
         Attempts.Add(task is ImportTask import ? new(null!, null!, import.Member, import.ClusterId, import.MemberId) : (RestoreTask)task);
         (_sent, _isImport) = (0, task is ImportTask);
+    }
+
+    /// <summary>Runs the check for a successor to its end.</summary>
+    public void Check(V1Job job)
+    {
+        var cached = job with { Spec = null };
+        Job ??= AgentJobView.From(cached, pod: null, isNodeLost: false, kubernetes.Now) with { Uid = kubernetes.NextUid() };
+        if (Defect is { } defect)
+            Fail(defect);
+        else
+            Job = Job with { Result = new() { IsReplaced = HasSuccessor } };
     }
 
     public void Delete(string uid) => Job = Job?.Uid == uid ? null : Job;
