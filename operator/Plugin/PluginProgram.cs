@@ -12,6 +12,7 @@ internal static class PluginProgram
 {
     public static async Task<int> Main(string[] arguments)
     {
+        SystemAuthorities.Skip();
         ResourceJson.AllowDeepNesting();
         arguments = [.. arguments.Select(argument => argument is "--dry-run=client" or "--dry-run=server" ? "--dry-run" : argument)];
 

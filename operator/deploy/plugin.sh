@@ -3,6 +3,7 @@
 
 # Builds the archive of the kubectl plugin for one platform, and prints its path.
 #   plugin.sh FOLDER [OS ARCHITECTURE]   for example darwin arm64; default: this machine
+# QUICK=1 omits the precompilation, which takes about five minutes, but makes each command several times faster.
 set -euo pipefail
 
 mkdir -p "$1"
@@ -17,7 +18,10 @@ archive=$folder/kubectl-raft-$os-$architecture.tar.gz
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-dotnet publish operator/Plugin -c Release -p:PluginRuntime="$runtime" --output "$work" --nologo -v quiet >&2
+precompiles=true
+[ "${QUICK:-}" != 1 ] || precompiles=false
+dotnet publish operator/Plugin -c Release -p:PluginRuntime="$runtime" -p:PublishReadyToRun=$precompiles \
+  --output "$work" --nologo -v quiet >&2
 mv "$work/Raft.Operator.Plugin" "$work/kubectl-raft"
 cp LICENSE NOTICE operator/Plugin/kubectl_complete-raft "$work"
 chmod a+rX "$work"/*

@@ -23,6 +23,7 @@ internal sealed class Kubectl(ParseResult parsed)
 
     public static Process Start(ProcessStartInfo start)
     {
+        SystemAuthorities.RestoreFor(start);
         try
         {
             return Process.Start(start)!;

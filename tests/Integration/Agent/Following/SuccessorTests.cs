@@ -2,7 +2,7 @@
 
 using Microsoft.Extensions.Logging.Abstractions;
 using Raft.AgentApi;
-using Raft.Tests.Processes;
+using Raft.Processes;
 
 namespace Raft.Agent.Tests.Following;
 
