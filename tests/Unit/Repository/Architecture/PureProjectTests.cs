@@ -25,6 +25,19 @@ public sealed partial class PureProjectTests
         Assert.Empty(violations);
     }
 
+    [Fact]
+    public void The_planner_decides_by_previous_conditions_only_through_its_recorded_progress()
+    {
+        var readers =
+            from file in SourceTree.Sources("operator/Planning")
+            where file.Directory!.Name is "Planning" or "Rules" or "Recovery"
+            where File.ReadAllText(file.FullName).Contains(".Conditions", StringComparison.Ordinal)
+            select file.Name;
+
+        // A plan reads only its own, new conditions.
+        Assert.Equal(["Plan.cs", "RecordedProgress.cs"], readers.Order());
+    }
+
     [Theory]
     [InlineData("var now = DateTime.UtcNow;")]
     [InlineData("new Random().Next()")]
