@@ -40,6 +40,7 @@ internal sealed class WatchSession : IAsyncDisposable
 
     private Timer? _progress;
     private Task _sendingProgress = Task.CompletedTask;
+    private volatile bool _isHalfClosed;
 
     public WatchSession(
         RunningMember member,
@@ -56,7 +57,10 @@ internal sealed class WatchSession : IAsyncDisposable
         _stream = member.Node.Watches.OpenChannel(_work.Set);
     }
 
-    /// <summary>Runs until canceled. The stream stays open after the client has sent its last request.</summary>
+    /// <summary>
+    /// Runs until canceled, or until the client has sent its last request and nothing can follow. Some clients close a watch that way, and
+    /// would otherwise leave one stream behind each time.
+    /// </summary>
     /// <exception cref="OperationCanceledException">The stream was canceled.</exception>
     /// <exception cref="RpcException">A request could not be decoded.</exception>
     public async Task RunAsync(CancellationToken cancellation)
@@ -120,17 +124,23 @@ internal sealed class WatchSession : IAsyncDisposable
                 await _sent.Reader.ReadAsync(cancellation);
             }
         }
+
+        _isHalfClosed = true;
+        _work.Set();
     }
 
     private async Task WriteAsync(CancellationToken cancellation)
     {
         // One registration for the whole stream. One for each wait would cost as much as encoding an event.
         await using var waking = cancellation.Register(_work.Release);
-        while (true)
+        for (var isLastRound = false; !isLastRound;)
         {
             await _work.WaitAsync(CancellationToken.None);
             cancellation.ThrowIfCancellationRequested();
             await _access.EndRevokedAsync(_stream);
+
+            // Decide before the queue is emptied, so that a cancellation that arrives meanwhile is still sent.
+            isLastRound = _isHalfClosed && !_stream.HasWatchers;
             while (_stream.TryTake(out var message))
             {
                 _accounting.OnMessage(message);

@@ -26,6 +26,7 @@ internal sealed class ChannelWatchers(
     private int _unsyncedCount;
     private bool _isProgressRequested;
     private bool _isPeriodicProgressDue;
+    private volatile bool _hasWatchers;
 
     /// <summary>
     /// The highest revision that the client may have seen. Headers and the history come from the store, which can be ahead of the
@@ -40,6 +41,9 @@ internal sealed class ChannelWatchers(
     public StagedEvents HistoricalEvents { get; } = new(queue, budget);
 
     public bool IsClosed { get; private set; }
+
+    /// <summary>Needs no lock. It becomes false only after the last watcher's cancellation has been queued.</summary>
+    public bool HasWatchers => _hasWatchers;
 
     /// <summary>Notifies the watch session of new messages.</summary>
     public void Wake() => wake();
@@ -77,6 +81,7 @@ internal sealed class ChannelWatchers(
             return;
         Release(watcher);
         queue.Enqueue(new() { WatchId = watchId, IsCanceled = true, CancelReason = reason, Revision = ReadRevision() }, watcher);
+        _hasWatchers = _watchers.Count > 0;
         wake();
         TrySendProgress();
     }
@@ -94,7 +99,8 @@ internal sealed class ChannelWatchers(
             return;
         Release(watcher);
         queue.Enqueue(new() { WatchId = watcher.Id, IsCanceled = true, CompactRevision = compacted }, watcher);
-        if (_watchers.Count > 0)
+        _hasWatchers = _watchers.Count > 0;
+        if (_hasWatchers)
             TrySendProgress();
         wake();
     }
@@ -206,6 +212,7 @@ internal sealed class ChannelWatchers(
         foreach (var watcher in _watchers.Values)
             Release(watcher);
         _watchers.Clear();
+        _hasWatchers = false;
         queue.Clear();
     }
 
@@ -224,6 +231,7 @@ internal sealed class ChannelWatchers(
             Next = request.StartRevision == 0 ? current + 1 : request.StartRevision,
         };
         _watchers.Add(id, watcher);
+        _hasWatchers = true;
         queue.Enqueue(new() { WatchId = id, IsCreated = true, Revision = current }, watcher);
         if (watcher.Next <= current || !synced.TryAdd(watcher, current))
             OnUnsynced(watcher);

@@ -23,6 +23,9 @@ public sealed class WatchChannel : IDisposable
     /// </summary>
     public int PendingCount => _queue.Count;
 
+    /// <summary>If this is false, the last messages of all former watchers have been queued.</summary>
+    public bool HasWatchers => _watchers.HasWatchers;
+
     /// <summary>Creates a watcher. If the request is invalid, the client receives a message with the reason, as in etcd.</summary>
     public void Create(WatchCreateRequest request) => _hub.Create(_watchers, request);
 

@@ -71,6 +71,48 @@ public sealed class WatchTests
     }
 
     [Fact]
+    public async Task Watches_that_are_canceled_before_a_half_close_do_not_use_up_the_streams()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, "--max-open-calls=128");
+        for (var cycle = 0; cycle < 300; cycle++)
+        {
+            using var watch = Open(cluster, cluster.Members[0]);
+            await watch.CreateAsync(new() { Key = Bytes("a"), WatchId = 7 });
+            await watch.Call.RequestStream.WriteAsync(new() { CancelRequest = new() { WatchId = 7 } }, Stop);
+            await watch.Call.RequestStream.CompleteAsync();
+
+            Assert.True((await watch.NextAsync()).Created);
+            Assert.True((await watch.NextAsync()).Canceled);
+            await watch.AssertEndsAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_half_closed_stream_continues_as_long_as_it_has_a_watch()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
+        await kv.PutAsync(new() { Key = Bytes("a") }, cancellationToken: Stop);
+        await kv.CompactAsync(new() { Revision = 2 }, cancellationToken: Stop);
+        using OpenWatch current = Open(cluster, cluster.Members[0]), compacted = Open(cluster, cluster.Members[0]);
+        await current.CreateAsync(new() { Key = Bytes("a") });
+        await compacted.CreateAsync(new() { Key = Bytes("a"), StartRevision = 1 });
+        foreach (var watch in new[] { current, compacted })
+        {
+            await watch.Call.RequestStream.CompleteAsync();
+            Assert.True((await watch.NextAsync()).Created);
+        }
+
+        Assert.Equal(2, (await compacted.NextAsync()).CompactRevision);
+        await compacted.AssertEndsAsync();
+        for (var revision = 3; revision < 6; revision++)
+        {
+            await kv.PutAsync(new() { Key = Bytes("a") }, cancellationToken: Stop);
+            Assert.Equal(revision, Assert.Single(await current.EventsAsync(1)).Kv.ModRevision);
+        }
+    }
+
+    [Fact]
     public async Task Fragments_large_responses_and_responds_to_progress_requests()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--max-request-bytes=100000");
@@ -160,6 +202,12 @@ public sealed class WatchTests
             timeout.CancelAfter(TimeSpan.FromSeconds(60));
             Assert.True(await call.ResponseStream.MoveNext(timeout.Token));
             return call.ResponseStream.Current;
+        }
+
+        public async Task AssertEndsAsync()
+        {
+            Assert.False(await call.ResponseStream.MoveNext(Stop).WaitAsync(TimeSpan.FromSeconds(60), Stop));
+            Assert.Equal(StatusCode.OK, call.GetStatus().StatusCode);
         }
 
         public async Task<List<Event>> EventsAsync(int count)
