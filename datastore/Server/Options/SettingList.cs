@@ -34,7 +34,7 @@ internal static class SettingList
             "grpc-keepalive-interval", "10s", "Idle time after which the member pings a client. 0 disables pings.",
             (o, v) => o with { KeepAliveInterval = DurationOrZero(v, TimeSpan.Zero) }),
         new(
-            "grpc-keepalive-timeout", "10s", "Time for the response to a ping, after which the connection is closed. 0 disables pings.",
+            "grpc-keepalive-timeout", "5m", "Time for the response to a ping, after which the connection is closed. 0 disables pings.",
             (o, v) => o with { KeepAliveTimeout = DurationOrZero(v, TimeSpan.Zero) }),
         new(
             "advertise-client-urls", "", "Client URLs to publish in the member list. Default: the value of --listen-client-urls.",

@@ -2,6 +2,9 @@
 
 using System.Net.Sockets;
 using System.Text;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using static Raft.Server.Tests.Fixtures.RawHttp2Client;
 
 namespace Raft.Server.Tests.Connections;
@@ -44,6 +47,26 @@ public sealed class CloseTests : IDisposable
             watching.CloseSocketSide(); // some clients do not send a TLS close_notify
             await watching.ReadToEndAsync();
         }
+    }
+
+    [Fact]
+    public async Task A_client_has_minutes_to_answer_a_ping_by_default()
+    {
+        await using var server = await InProcessServer.StartAsync();
+        var limits = server.Application.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits;
+
+        Assert.InRange(limits.Http2.KeepAlivePingTimeout.TotalMinutes, 2, 10);
+    }
+
+    [Fact]
+    public async Task A_client_that_answers_no_ping_loses_its_connection()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, "--grpc-keepalive-interval=1s", "--grpc-keepalive-timeout=1s");
+        using var watching = await WatchAsync(cluster, isTls: false);
+
+        var (type, _) = await watching.ReadUntilAsync(stream: 0, FrameType.GoAway).WaitAsync(TimeSpan.FromSeconds(60), Stop);
+
+        Assert.Equal(FrameType.GoAway, type);
     }
 
     [Theory]
