@@ -158,6 +158,10 @@ public sealed class StoreView : IDisposable
     /// <inheritdoc cref="WriteFootprint.IsExpensive"/>
     public bool IsExpensive(Command command) => WriteFootprint.IsExpensive(command, Reader, State, WriteLimits.Cheap);
 
+    /// <summary>The time for applying a write, or null if it needs more memory than a cheap one, or ten times the work.</summary>
+    public TimeSpan? EstimateWork(Command command) =>
+        WriteFootprint.EstimateWork(command, Reader, State, WriteLimits.Cheap with { Keys = 10 * WriteLimits.Cheap.Keys }, reportsMax: 10);
+
     /// <summary>Whether the command repeats a request that its session has completed. It will then never be executed.</summary>
     public bool IsRetry(Command command) => command.Session is { } stamp && SessionTable.HasCompleted(Reader, stamp);
 

@@ -29,6 +29,12 @@ public sealed class WriteFootprint
     /// <summary>The memory for the table entries and the event of one pair, in bytes.</summary>
     private const int OverheadBytes = 600;
 
+    /// <summary>The time for deleting a key, which takes longer than replacing or reading it.</summary>
+    private const int KeyMicroseconds = 20;
+
+    /// <summary>The time for visiting a record, which may belong to a deleted key.</summary>
+    private const int RecordMicroseconds = 2;
+
     private readonly IStateReader _reader;
     private readonly StoreState _state;
     private readonly WriteLimits _limits;
@@ -72,20 +78,29 @@ public sealed class WriteFootprint
     /// Whether the write exceeds the limits or needs a long scan, for example of deleted keys. The result differs between members, so it
     /// may decide where and when the write runs, but never whether it succeeds.
     /// </summary>
-    internal static bool IsExpensive(Command command, IStateReader reader, StoreState state, WriteLimits limits)
+    internal static bool IsExpensive(Command command, IStateReader reader, StoreState state, WriteLimits limits) =>
+        !RequestShape.TouchesFewKeys(command) && EstimateWork(command, reader, state, limits, reportsMax: 0) is null;
+
+    /// <summary>Returns a generous estimate of the time for applying a write, or null if it exceeds the limits.</summary>
+    /// <param name="reportsMax">The length of the scan, in reports of a <see cref="MeteredReader"/>.</param>
+    internal static TimeSpan? EstimateWork(Command command, IStateReader reader, StoreState state, WriteLimits limits, int reportsMax)
     {
-        if (RequestShape.TouchesFewKeys(command))
-            return false;
         try
         {
-            var metered = new MeteredReader(reader, new WorkObserver(static () => throw new LongScanException()));
+            var metered = new MeteredReader(reader, new WorkObserver(() =>
+            {
+                if (--reportsMax < 0)
+                    throw new LongScanException();
+            }));
             var footprint = new WriteFootprint(metered, state, limits, summary: null) { LoadsComparedValues = true };
             footprint.Add(command);
-            return footprint.IsExceeded;
+            return footprint.IsExceeded
+                ? null
+                : TimeSpan.FromMicroseconds((KeyMicroseconds * footprint._total.Keys) + (RecordMicroseconds * metered.Cost));
         }
         catch (LongScanException)
         {
-            return true;
+            return null;
         }
     }
 

@@ -11,11 +11,11 @@ namespace Raft.Server.Admission;
 
 /// <summary>
 /// Measures writes for the <see cref="WriteGate"/>, and rejects those that exceed a limit. This check is final: all members apply every
-/// committed write. Expensive writes take turns, so that a cheap write waits for at most one of them from each member.
+/// committed write. Expensive writes take turns, so that a cheap write waits for about one of them from each member.
 /// </summary>
 internal sealed class WriteMeter(ServerOptions options, TimeProvider time)
 {
-    /// <summary>The pause after an expensive write is its duration divided by this, if there are other writes.</summary>
+    /// <summary>The pause after an expensive write is the duration of its turn divided by this, if there are other writes.</summary>
     private const int PauseDivisor = 3;
 
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
@@ -69,15 +69,22 @@ internal sealed class WriteMeter(ServerOptions options, TimeProvider time)
         var started = time.GetTimestamp();
         try
         {
-            var cost = dependsOnData
-                ? await Task.Factory.StartNew(() => Read(node, Measure), ended, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-                : WriteCost.Estimate(command);
-            return (cost, new Completion(() => _ = PassTurnAsync(turn, node, time.GetElapsedTime(started))));
+            var (cost, work) = await Task.Factory.StartNew(
+                () => Read(node, MeasureWithWork), ended, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            var completion = new Completion();
+            _ = PassTurnAsync(turn, node, started, completion.Task, work);
+            return (cost, completion);
         }
         catch
         {
             turn.Dispose();
             throw;
+        }
+
+        (WriteCost, TimeSpan?) MeasureWithWork(StoreView view)
+        {
+            var cost = dependsOnData ? Measure(view) : WriteCost.Estimate(command);
+            return (cost, cost.MemoryBytes > WriteLimits.Cheap.Bytes ? null : view.EstimateWork(command));
         }
 
         WriteCost Measure(StoreView view)
@@ -109,10 +116,16 @@ internal sealed class WriteMeter(ServerOptions options, TimeProvider time)
     }
 
     /// <summary>Nothing else is applied during an expensive write, so a series of them must leave time to the other writes.</summary>
-    private async Task PassTurnAsync(WeightedTurns.Turn turn, Node.Node node, TimeSpan duration)
+    /// <param name="work">
+    /// The write's own work, if that is moderate. Its turn lasts no longer: writes that enter the log this far apart form no queue, however
+    /// long their replication takes. A larger write keeps its turn, because the next one needs its memory and the true free space.
+    /// </param>
+    private async Task PassTurnAsync(WeightedTurns.Turn turn, Node.Node node, long started, Task completion, TimeSpan? work)
     {
         using (turn)
         {
+            await completion.WaitAsync(work ?? Timeout.InfiniteTimeSpan, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var duration = time.GetElapsedTime(started);
             (var previous, _lastIndex) = (_lastIndex, node.Status.Consensus.Last.Index.Value);
             if (_lastIndex > previous + 1)
             {
@@ -121,8 +134,8 @@ internal sealed class WriteMeter(ServerOptions options, TimeProvider time)
         }
     }
 
-    private sealed class Completion(Action complete) : IDisposable
+    private sealed class Completion : TaskCompletionSource, IDisposable
     {
-        public void Dispose() => complete();
+        public void Dispose() => TrySetResult();
     }
 }

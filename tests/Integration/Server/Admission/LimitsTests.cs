@@ -4,10 +4,12 @@ using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Raft.Client.Commands;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
+using Raft.Server.Lifecycle;
 
 namespace Raft.Server.Tests.Admission;
 
@@ -219,6 +221,36 @@ public sealed class LimitsTests
 
         previous.Dispose();
         Assert.Equal(Keys, (await expensive).Deleted);
+    }
+
+    [Fact]
+    public async Task A_moderate_write_passes_its_turn_on_while_it_is_replicated_but_a_large_one_does_not()
+    {
+        await using var server = await InProcessServer.StartAsync();
+        using var channel = GrpcChannel.ForAddress(server.ClientUrl);
+        foreach (var chunk in Enumerable.Range(0, 12_000).Chunk(125))
+        {
+            var puts = chunk.Select(static i => new RequestOp { RequestPut = new() { Key = Bytes($"{i:D5}") } });
+            await new KV.KVClient(channel).TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
+        }
+
+        var meter = server.Application.Services.GetRequiredService<WriteMeter>();
+        var node = server.Application.Services.GetRequiredService<MemberHost>().Require().Node;
+
+        using var first = await TakeTurnAsync(keys: 1_500);
+        using var large = await TakeTurnAsync(keys: 12_000).WaitAsync(TimeSpan.FromSeconds(60), Stop);
+        var next = TakeTurnAsync(keys: 1_500);
+        await Assert.ThrowsAsync<TimeoutException>(() => next.WaitAsync(TimeSpan.FromMilliseconds(500), Stop));
+
+        large.Dispose();
+        (await next).Dispose();
+
+        async Task<IDisposable> TakeTurnAsync(int keys)
+        {
+            var count = new RequestOp { RequestRange = new() { Key = Bytes("0"), RangeEnd = Bytes($"{keys:D5}"), CountOnly = true } };
+            var txn = new TxnRequest { Success = { new RequestOp { RequestPut = new() { Key = Bytes("a") } }, count } };
+            return (await meter.MeasureAsync(node, new() { Txn = txn }, new DefaultHttpContext(), Stop)).Turn!;
+        }
     }
 
     [Fact]
