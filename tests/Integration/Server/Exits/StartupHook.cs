@@ -2,14 +2,14 @@
 
 using System.Runtime.InteropServices;
 
-/// <summary>Runs inside a server, and makes a thread fail on SIGHUP. The runtime requires this name, outside of any namespace.</summary>
+/// <summary>Runs inside a server, and makes a thread fail on SIGWINCH. The runtime requires this name, outside of any namespace.</summary>
 internal static class StartupHook
 {
     public const string FailureVariable = "THREAD_FAILURE";
 
     private static PosixSignalRegistration? Registration { get; set; }
 
-    public static void Initialize() => Registration ??= PosixSignalRegistration.Create(PosixSignal.SIGHUP, static signal =>
+    public static void Initialize() => Registration ??= PosixSignalRegistration.Create(PosixSignal.SIGWINCH, static signal =>
     {
         signal.Cancel = true;
         new Thread(Fail).Start();

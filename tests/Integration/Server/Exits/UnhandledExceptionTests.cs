@@ -24,7 +24,8 @@ public sealed class UnhandledExceptionTests
         await using var cluster = await LocalCluster.StartAsync(program);
         var process = cluster.Members[0].Process!;
 
-        await RepairedCluster.RunAsync($"kill -s HUP {process.Id}");
+        // Not SIGHUP or SIGQUIT: a process inherits that they are ignored if the tests run under nohup or in the background.
+        await RepairedCluster.RunAsync($"kill -s WINCH {process.Id}");
 
         Assert.Equal(code, await process.WaitForExitAsync());
         Assert.Contains(message, process.Output);
