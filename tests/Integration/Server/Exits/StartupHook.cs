@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 /// <summary>Runs inside a server, and makes a thread fail on SIGWINCH. The runtime requires this name, outside of any namespace.</summary>
 internal static class StartupHook
@@ -9,6 +10,7 @@ internal static class StartupHook
 
     private static PosixSignalRegistration? Registration { get; set; }
 
+    [UnsupportedOSPlatform("windows")]
     public static void Initialize() => Registration ??= PosixSignalRegistration.Create(PosixSignal.SIGWINCH, static signal =>
     {
         signal.Cancel = true;
