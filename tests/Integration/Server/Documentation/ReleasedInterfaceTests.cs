@@ -110,7 +110,7 @@ public sealed class ReleasedInterfaceTests
     private static IEnumerable<string> Reasons() =>
     [
         .. Find("operator/Api", "*.cs", "const string \\w+ = \"([A-Z][a-z]\\w+)\""),
-        .. Find("operator/Planning", "*.cs", "\"([A-Z][a-z]\\w+)\""),
+        .. Find("operator/Planning", "*.cs", "(?<!=)\"([A-Z][a-z]\\w+)\""), // not the attributes in doc comments
         .. Find("operator/Planning", "*Step.cs", @"sealed record (\w+)"),
         .. Find("operator/Planning", "*Planner.cs", "new\\(\"([A-Za-z ]+)\"")
             .Select(rule => string.Concat(rule.Split(' ').Select(word => char.ToUpperInvariant(word[0]) + word[1..]))),
