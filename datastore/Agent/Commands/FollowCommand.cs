@@ -76,8 +76,9 @@ internal static class FollowCommand
             if (status.Header.ClusterId is var id && clusters.Count > 0 && !clusters.Contains(id))
                 throw MemberJoin.OtherCluster(id);
 
-            var (follower, join) = (new SourceFollower(link, status, call.Output), new MemberJoin(peerPorts, link.Standby, call.Output));
-            await Together.RunAsync(async ended => status = await follower.RunAsync(ended), [ended => join.RunAsync(id, ended)], call.Stop);
+            var follower = new SourceFollower(link, status, call.Output);
+            var join = new MemberJoin(peerPorts, id, link.Standby, call.Output);
+            await Together.RunAsync(async ended => status = await follower.RunAsync(ended), [join.RunAsync], call.Stop);
             call.Print(StandbyText.ToJson(status), "The cluster has been promoted, so there is nothing to follow.");
         }
         catch (Exception) when (call.Stop.IsCancellationRequested)

@@ -11,9 +11,12 @@ namespace Raft.Agent.Following;
 
 /// <summary>Adds the other members to a standby without Kubernetes, as the operator would.</summary>
 /// <param name="peers">The peer ports of all members.</param>
-internal sealed class MemberJoin(MemberAccess peers, StandbyCluster standby, ILogger logger)
+/// <param name="clusterId">The cluster that one of the members belongs to. A cluster that none belongs to is never changed.</param>
+internal sealed class MemberJoin(MemberAccess peers, ulong clusterId, StandbyCluster standby, ILogger logger)
 {
     private static readonly TimeSpan DelayMax = TimeSpan.FromMilliseconds(500);
+
+    private ulong _clusterId = clusterId;
 
     public static ulong CreateId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 
@@ -37,15 +40,14 @@ internal sealed class MemberJoin(MemberAccess peers, StandbyCluster standby, ILo
     }
 
     /// <summary>Runs until each of the members is a voter, or has data of its own.</summary>
-    /// <param name="clusterId">The cluster that one of the members belongs to. No other is changed.</param>
-    public async Task RunAsync(ulong clusterId, CancellationToken stop)
+    public async Task RunAsync(CancellationToken stop)
     {
         foreach (var peer in peers.Endpoints)
         {
             string? logged = null;
             var retry = new Retry { Applies = static error => error is RpcException, DelayMax = DelayMax, OnFailure = Log };
             for (var isDone = false; !isDone;)
-                isDone = await retry.RunAsync(() => AdvanceAsync(clusterId, peer, stop), stop);
+                isDone = await retry.RunAsync(() => AdvanceAsync(peer, stop), stop);
 
             void Log(Exception error)
             {
@@ -58,14 +60,18 @@ internal sealed class MemberJoin(MemberAccess peers, StandbyCluster standby, ILo
     }
 
     /// <summary>Takes the next step. Returns whether none remains.</summary>
-    private async Task<bool> AdvanceAsync(ulong clusterId, AgentEndpoint peer, CancellationToken stop)
+    private async Task<bool> AdvanceAsync(AgentEndpoint peer, CancellationToken stop)
     {
         // All requests go to the member whose cluster ID has been checked.
         await standby.ReadAsync(stop);
         var (calls, options) = (new Cluster.ClusterClient(standby.Members.Current), StandbyCluster.Options(stop));
         var list = await calls.MemberListAsync(new() { Linearizable = true }, options);
-        if (list.Header.ClusterId != clusterId)
-            throw OtherCluster(list.Header.ClusterId);
+
+        // A forced recovery changes the ID, and the survivor then has the new one.
+        var id = list.Header.ClusterId;
+        if (id != _clusterId && !(await ReadIdentitiesAsync(peers, stop)).Exists(member => member.ClusterId == id))
+            throw OtherCluster(id);
+        _clusterId = id;
 
         var listed = list.Members.FirstOrDefault(member => member.PeerURLs.Any(url => new Uri(url) == new Uri(peer.Url)));
         if (listed is { IsLearner: false })
@@ -79,7 +85,7 @@ internal sealed class MemberJoin(MemberAccess peers, StandbyCluster standby, ILo
         else if (listed is { Name: "" } && isEmpty)
         {
             using var channel = peers.Open(peer);
-            var request = new InitializeRequest { ClusterId = list.Header.ClusterId, MemberId = listed.ID, Members = { list.Members } };
+            var request = new InitializeRequest { ClusterId = id, MemberId = listed.ID, Members = { list.Members } };
             await new Bootstrap.BootstrapClient(channel).InitializeAsync(request, options);
         }
         else if (listed is not null)

@@ -197,6 +197,40 @@ public sealed class FollowingTests
     }
 
     [Fact]
+    public async Task An_agent_that_waits_for_a_member_continues_after_a_recovery_and_adds_it()
+    {
+        await using var pair = new StandbyPair(isEtcd: true, standbySize: 3);
+        await pair.StartSourceAsync();
+        await pair.FollowAsync();
+        var (cluster, survivor, removed) = (pair.Standby.Cluster, pair.Standby.Cluster.Members[0], pair.Standby.Cluster.Members[2]);
+        await removed.Process!.KillAsync();
+        var members = new Cluster.ClusterClient(cluster.GetChannel(survivor));
+        await Until.NoProblemAsync("the removal", TimeSpan.FromMinutes(1), async stop =>
+        {
+            if ((await members.MemberListAsync(new(), cancellationToken: stop)).Members.SingleOrDefault(IsRemoved) is { } member)
+                await members.MemberRemoveAsync(new() { ID = member.ID }, cancellationToken: stop);
+            return null;
+        });
+        await pair.Standby.RestartAgentAsync();
+        var waiting = $"Waiting for the member {removed.PeerUrl}";
+        await Until.TrueAsync("the agent waits", () => pair.Standby.Agent.Output.Contains(waiting, StringComparison.Ordinal));
+        var before = (await pair.WaitAsync("a response", static _ => true)).Header.ClusterId;
+
+        await cluster.Members[1].Process!.KillAsync();
+        await survivor.Process!.DisposeAsync();
+        cluster.Start(survivor, options: "--force-new-cluster");
+        Directory.Delete(removed.DataDirectory, recursive: true);
+        cluster.Start(removed, "await");
+
+        await cluster.WaitUntilReadyAsync(removed);
+        await PutAsync(pair.SourceCalls, "after the recovery");
+        await pair.AssertCaughtUpAsync();
+        await pair.WaitAsync("the new ID", status => status.Header.ClusterId != before);
+
+        bool IsRemoved(Member member) => member.PeerURLs.Contains(removed.PeerUrl);
+    }
+
+    [Fact]
     public async Task The_archive_of_a_standby_restores_a_revision_that_shares_its_entry_with_later_ones()
     {
         await using var pair = new StandbyPair(isEtcd: true);
