@@ -34,7 +34,7 @@ internal sealed record MemberSlot
     /// <summary>Why the pod does not run, with the remedy, or null if Kubernetes reports no problem.</summary>
     public string? Trouble => Warning ?? (IsProvisioning ? null : Pod?.Explanation ?? Pod?.Problem);
 
-    /// <summary>Whether a new pod waits for its volume. Kubernetes reports it as unschedulable meanwhile, which is no trouble.</summary>
+    /// <summary>Whether a new pod waits for its volume. It is normal for Kubernetes to report such a pod as unschedulable.</summary>
     public bool IsProvisioning { get; init; }
 
     /// <summary>The <see cref="Trouble"/>, or else a normal reason why the pod does not run yet.</summary>
