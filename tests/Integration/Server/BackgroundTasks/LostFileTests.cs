@@ -22,6 +22,7 @@ public sealed class LostFileTests
 
         cluster.Program = ServerProgram.Raft;
         cluster.Start(member);
+        await cluster.WaitUntilReadyAsync();
         await AwaitCurrentNamesAsync(cluster);
         Array.ForEach(Find(member, "*.log"), File.Delete);
         await Kv(cluster, member).PutAsync(new() { Key = Key });
