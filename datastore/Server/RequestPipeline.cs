@@ -5,10 +5,9 @@ using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Admission;
-using Raft.Server.Authentication;
 using Raft.Server.Connections;
+using Raft.Server.Dispatch;
 using Raft.Server.Gateway;
-using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Rpc;
 using Raft.Server.Services;
@@ -56,33 +55,10 @@ internal sealed class RequestPipeline
         pipeline.UseBrowserProtection(endpoint);
         pipeline.UseGatewayWebSockets(endpoint);
 
-        // The JSON gateway asks the gate itself.
-        if (method is not null && listeners != Listeners.Peer && Get<AuthGate>() is { IsUsed: true } gate)
+        if (endpoint.Metadata.GetMetadata<MethodPolicy>() is { } policy)
         {
-            var host = Get<MemberHost>();
-            pipeline.Use(next => context =>
-            {
-                if (gate.Admits(host.Running?.Node.Store.Auth, context))
-                {
-                    return next(context);
-                }
-
-                Get<GrpcMetrics>().Rejected(endpoint, AuthGate.Closed.StatusCode);
-                EarlyRejection.Respond(context, AuthGate.Closed);
-                return Task.CompletedTask;
-            });
-        }
-
-        // Calls from peers are exempt from the limit. The JSON gateway applies the limit itself.
-        if (method is not null && listeners != Listeners.Peer)
-        {
-            var calls = Get<CallLimiter>();
-            var isStream = CallLimiter.IsStream(method.Name, method.Type is MethodType.ServerStreaming or MethodType.DuplexStreaming);
-            pipeline.Use(next => context =>
-            {
-                metrics?.Clients.Count(context);
-                return calls.AdmitAsync(context, next, isStream, metrics);
-            });
+            var entry = Get<CallEntry>();
+            pipeline.Use(next => context => entry.ServeAsync(context, next, policy, metrics));
         }
 
         pipeline.Use(Get<MetadataAdmission>().AdmitAsync);

@@ -11,15 +11,16 @@ using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Archiving;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Server.Connections;
 using Raft.Server.Coordination;
+using Raft.Server.Dispatch;
 using Raft.Server.Gateway;
 using Raft.Server.Health;
 using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Restoring;
-using Raft.Server.Rpc;
 using Raft.Server.Services;
 using Raft.Server.Snapshots;
 using Raft.Server.Tls;
@@ -100,9 +101,7 @@ internal static class ServerApplication
         services.AddSingleton(static provider =>
         {
             var (callers, host) = (provider.GetRequiredService<CallerAuthenticator>(), provider.GetRequiredService<MemberHost>());
-            return new CallLimiter(
-                provider.GetRequiredService<CallerAccounts>(),
-                (context, acceptsCertificate) => callers.FindUser(host.Running, context, acceptsCertificate));
+            return new CallLimiter(provider.GetRequiredService<CallerAccounts>(), context => callers.FindUser(host.Running, context));
         });
         services.AddSingleton<RequestBudget>();
         services.AddSingleton<MetadataAdmission>();
@@ -132,7 +131,10 @@ internal static class ServerApplication
         services.AddSingleton<ClientRedirection>();
         services.AddHostedService(static provider => provider.GetRequiredService<ClientRedirection>());
         services.AddSingleton<ErrorConverter>();
-        services.AddSingleton<ErrorInterceptor>();
+        services.AddSingleton<CallEntry>();
+        services.AddSingleton<CallReports>();
+        services.AddSingleton<MethodGuard>();
+        services.AddSingleton<Proposer>();
         services.AddSingleton<KvService>();
         services.AddSingleton<MemberStatusService>();
         services.AddSingleton<ArchiveService>();
@@ -149,27 +151,7 @@ internal static class ServerApplication
             grpc.MaxSendMessageSize = null;
             grpc.IgnoreUnknownServices = true; // see UnimplementedMethods
         })
-            .AddServiceOptions<WatchService>(ErrorInterceptor.Use)
-            .AddServiceOptions<LeaseService>(ErrorInterceptor.Use)
-            .AddServiceOptions<LockService>(ErrorInterceptor.Use)
-            .AddServiceOptions<ElectionService>(ErrorInterceptor.Use)
-            .AddServiceOptions<ClusterService>(ErrorInterceptor.Use)
-            .AddServiceOptions<MaintenanceService>(ErrorInterceptor.Use)
-            .AddServiceOptions<MigrationService>(ErrorInterceptor.Use)
-            .AddServiceOptions<StandbyService>(ErrorInterceptor.Use)
-            .AddServiceOptions<BootstrapService>(service =>
-            {
-                ErrorInterceptor.Use(service);
-                service.MaxReceiveMessageSize = options.ReceivedBytesMax + RestoreMarginBytes;
-            })
-            .AddServiceOptions<ArchiveService>(ErrorInterceptor.Use)
-            .AddServiceOptions<SessionsService>(ErrorInterceptor.Use)
-            .AddServiceOptions<MemberStatusService>(ErrorInterceptor.Use)
-            .AddServiceOptions<AuthService>(ErrorInterceptor.Use)
-            .AddServiceOptions<PasswordsService>(ErrorInterceptor.Use)
-            .AddServiceOptions<TenantsService>(ErrorInterceptor.Use)
-            .AddServiceOptions<RevisionsService>(ErrorInterceptor.Use)
-            .AddServiceOptions<GrpcHealthService>(ErrorInterceptor.Use)
+            .AddServiceOptions<BootstrapService>(service => service.MaxReceiveMessageSize = options.ReceivedBytesMax + RestoreMarginBytes)
             .AddServiceOptions<GrpcHealthService>(LimitLibraryRequests)
             .AddServiceOptions<ReflectionServiceImpl>(LimitLibraryRequests)
             .AddServiceOptions<ReflectionV1ServiceImpl>(LimitLibraryRequests);

@@ -33,7 +33,7 @@ internal sealed class ConnectionAccount : IDisposable
     /// <param name="bytes">The memory that the connection needs.</param>
     public static ConnectionAccount? TryOpen(CallerAccounts accounts, EndPoint? remote, int bytes)
     {
-        var holder = accounts.Open(user: null, CallRecord.NameOf((remote as IPEndPoint)?.Address));
+        var holder = accounts.Open(user: null, Caller.NameOf((remote as IPEndPoint)?.Address));
         if (accounts.MayConnect(holder))
         {
             return new(accounts, holder, bytes);
@@ -42,10 +42,6 @@ internal sealed class ConnectionAccount : IDisposable
         accounts.Close(holder);
         return null;
     }
-
-    /// <summary>Returns the holder of a call, or null if the call has no client connection.</summary>
-    public static Holder? FindHolder(HttpContext context) =>
-        context.Features.Get<Holder>() ?? context.Features.Get<ConnectionAccount>()?.Owner;
 
     /// <summary>Returns the holder for the user of a call. If that is refused, it closes the connection and returns null.</summary>
     public static Holder? Identify(HttpContext context, string user)

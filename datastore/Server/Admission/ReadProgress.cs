@@ -2,6 +2,7 @@
 
 using Grpc.Core;
 using Raft.KeyValue.Ports;
+using Raft.Server.Budgets;
 
 namespace Raft.Server.Admission;
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
-using Raft.Server.Accounting;
-using Raft.Server.Rpc;
+using Raft.Server.Calls;
 
 namespace Raft.Server.Admission;
 
@@ -31,8 +30,8 @@ internal sealed class ReadScheduler(
             try
             {
                 var response = progress.IsExpensive
-                    ? await CallDeadline.Of(context).WaitAsync<T>(
-                        ended => new(_expensive.RunAsync(CallRecord.CallerOf(context), () => read(argument, progress), ended)))
+                    ? await Call.Of(context).Deadline.WaitAsync<T>(
+                        ended => new(_expensive.RunAsync(Call.Of(context).Caller.Key, () => read(argument, progress), ended)))
                     : read(argument, progress);
                 progress.Complete();
                 return response;

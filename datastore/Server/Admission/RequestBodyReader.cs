@@ -4,6 +4,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Grpc.Core;
 using Raft.Node;
+using Raft.Server.Budgets;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Admission;

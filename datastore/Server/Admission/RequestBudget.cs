@@ -2,6 +2,8 @@
 
 using System.Buffers;
 using Grpc.Core;
+using Raft.Server.Budgets;
+using Raft.Server.Calls;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -16,12 +18,11 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
 {
     private readonly MemoryBudget _budget = new(options.Memory.RequestBytes);
 
-    /// <summary>Creates a request's reservation. The <see cref="WriteGate"/> takes it over if the request waits there.</summary>
+    /// <summary>Creates the call's <see cref="Call.RequestMemory"/>.</summary>
     public Reservation CreateReservation(HttpContext context)
     {
-        var reservation = _budget.CreateReservation(context.Connection.RemoteIpAddress);
-        context.Features.Set(reservation);
-        return reservation;
+        var call = Call.Of(context);
+        return call.RequestMemory = _budget.CreateReservation(call.Caller.Address);
     }
 
     /// <summary>Creates a reader that reserves memory as the body arrives.</summary>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
-using Raft.Server.Accounting;
-using Raft.Server.Rpc;
+using Raft.Server.Budgets;
+using Raft.Server.Calls;
 
 namespace Raft.Server.Admission;
 
@@ -72,17 +72,17 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
         context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: >= LargeBytes };
 
     /// <summary>Returns the memory that this call's response needs, as a multiple of the response size.</summary>
-    public static int GetCopies(HttpContext context) => context.Features.Get<ResponseReservation>()?.Copies ?? 1;
+    public static int GetCopies(HttpContext context) => Call.Of(context).ResponseMemory?.Copies ?? 1;
 
     /// <summary>Waits until a whole response has been sent. The call ends if it stalls while other calls wait for memory.</summary>
     public static Task AwaitResponseAsync(Task sending, HttpContext context, long bytes) =>
-        context.Features.Get<ResponseReservation>()?.AwaitSendAsync(sending, Patience + TimeSpan.FromSeconds(bytes / SlowBytesPerSecond))
+        Call.Of(context).ResponseMemory?.AwaitSendAsync(sending, Patience + TimeSpan.FromSeconds(bytes / SlowBytesPerSecond))
         ?? sending;
 
     /// <summary>Releases the memory of a call's reads before the call ends, once their results have been sent.</summary>
     public static void ReleaseReads(HttpContext context)
     {
-        var reservation = context.Features.Get<ResponseReservation>();
+        var reservation = Call.Of(context).ResponseMemory;
         reservation?.Release(reservation.ReadBytes);
     }
 
@@ -94,7 +94,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
 
     /// <summary>Returns the call's reservation, which is released when the call completes.</summary>
     public ResponseReservation GetReservation(HttpContext context) =>
-        context.Features.Get<ResponseReservation>() ?? Create(context, copies: 1);
+        Call.Of(context).ResponseMemory ?? Create(context, copies: 1);
 
     /// <summary>Creates the reservations for the part that a list is sending, and for those that it reads ahead.</summary>
     public (Reservation Turn, Reservation Spare) CreateListReservations(HttpContext context, bool isShort) =>
@@ -118,7 +118,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     /// <summary>Reserves memory for a response unless the call already did so when it read the store.</summary>
     /// <exception cref="RpcException">There is not enough memory: RESOURCE_EXHAUSTED, or ALREADY_EXISTS for a write.</exception>
     public ValueTask EnsureReservedAsync(HttpContext context, long bytes, bool isWrite) =>
-        context.Features.Get<ResponseReservation>() is { ReadBytes: > 0 } or { Write.Bytes: > 0 }
+        Call.Of(context).ResponseMemory is { ReadBytes: > 0 } or { Write.Bytes: > 0 }
             ? default
             : ReserveAsync(context, bytes, isWrite);
 
@@ -127,7 +127,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
     public async Task AwaitTurnAsync(HttpContext context, Reservation memory, long bytes)
     {
-        var deadline = CallDeadline.Of(context);
+        var deadline = Call.Of(context).Deadline;
         var timeout = deadline.Timeout is null ? StandstillMax : TimeSpan.MaxValue;
         if (!await deadline.WaitAsync(ended => memory.ReserveAsync(bytes, timeout, time, ended, isTimeoutPerMove: true)))
         {
@@ -156,7 +156,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     private static bool IsSmall(HttpContext context, long bytes) => bytes < SmallBytes || bytes * GetCopies(context) < LargeBytes;
 
     private static Reservation Open(MemoryBudget budget, HttpContext context) =>
-        budget.CreateReservation(context.Connection.RemoteIpAddress, ConnectionAccount.FindHolder(context));
+        budget.CreateReservation(Call.Of(context).Caller.Address, Call.Of(context).Caller.Holder);
 
     private async ValueTask ReserveLargeAsync(HttpContext context, long bytes, bool isWrite)
     {
@@ -190,7 +190,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     {
         var reservation = new ResponseReservation(
             Open(_shortBudget, context), Open(_mainBudget, context), Open(_writeBudget, context), copies, context, time);
-        context.Features.Set(reservation);
+        Call.Of(context).ResponseMemory = reservation;
         context.Response.RegisterForDispose(reservation);
         return reservation;
     }

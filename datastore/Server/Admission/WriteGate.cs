@@ -6,7 +6,7 @@ using Raft.KeyValue.Requests;
 using Raft.KeyValue.Standby;
 using Raft.Node;
 using Raft.Protocol.V1;
-using Raft.Server.Accounting;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -35,15 +35,17 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
     /// <exception cref="RequestRejectedException">The node has rejected the command, or it has timed out.</exception>
     public async ValueTask<CommandResult> ProposeAsync(Node.Node node, Command command, HttpContext context)
     {
-        var (call, deadline) = (CallRecord.Of(context), CallDeadline.Of(context));
-        call.Enter(CallPhase.Queued);
+        var call = Call.Of(context);
+        var deadline = call.Deadline;
+        command.Session = call.Session;
+        call.Phases.Enter(CallPhase.Queued);
         if (command.Identity is { NeedsAuthentication: true })
         {
             // The members check again when they apply the command, but not if authentication is off by then.
             await WriteMeter.RequireAccessAsync(node, command);
         }
 
-        if (!node.Store.Standby.Serves && command.Session is null && RequestShape.NeedsServing(command))
+        if (!node.Store.Standby.Serves && command.Session is null && call.Policy.Has(MethodTraits.NotOnStandby))
         {
             // This only keeps such writes out of the log. The barrier shows a promotion that another member has acknowledged.
             await node.ReadBarrierAsync(deadline);
@@ -51,11 +53,11 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
         }
 
         using var pass = RequestShape.WritesData(command) && !deadline.IsCleaningUp ? await EnterAsync(node, command, context) : null;
-        call.Enter(CallPhase.Consensus);
+        call.Phases.Enter(CallPhase.Consensus);
         try
         {
             var result = await node.ProposeAsync(command, pass?.Cost, deadline.IsCleaningUp ? null : deadline);
-            call.Enter(CallPhase.Other);
+            call.Phases.Enter(CallPhase.Other);
             pass?.Charge?.Settle(result.Response);
             return result;
         }
@@ -90,12 +92,13 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
     private async ValueTask<Pass> WaitAsync(Node.Node node, Command command, HttpContext context, Pass pass)
     {
         // The request's memory moves to the backlog. A tenant without a user is known by its prefix, however many connections it opens.
-        var (caller, stopping, memory) = (CallRecord.CallerOf(context), host.Stopping, context.Features.Get<Reservation>());
-        var (owner, bytes) = (CallRecord.Of(context).User ?? pass.Charge?.Tenant ?? caller, memory?.Bytes ?? 0);
-        memory?.Release(bytes);
+        var call = Call.Of(context);
+        var (caller, stopping, bytes) = (call.Caller.Key, host.Stopping, call.RequestMemory?.Bytes ?? 0);
+        var owner = call.Caller.User ?? pass.Charge?.Tenant ?? caller;
+        call.RequestMemory?.Release(bytes);
         try
         {
-            return await CallDeadline.Of(context).WaitAsync(ended => _backlog.WaitAsync(owner, bytes, TakeTurnsAsync, ended), stopping);
+            return await call.Deadline.WaitAsync(ended => _backlog.WaitAsync(owner, bytes, TakeTurnsAsync, ended), stopping);
         }
         catch (Exception error)
         {

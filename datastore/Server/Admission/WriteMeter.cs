@@ -3,7 +3,7 @@
 using Raft.KeyValue;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.V1;
-using Raft.Server.Accounting;
+using Raft.Server.Calls;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 
@@ -65,7 +65,7 @@ internal sealed class WriteMeter(ServerOptions options, TimeProvider time)
             return (dependsOnData ? Read(node, Measure) : WriteCost.Estimate(command), null);
         }
 
-        var turn = await WaitForTurnAsync(CallRecord.CallerOf(context), ended);
+        var turn = await WaitForTurnAsync(Call.Of(context).Caller.Key, ended);
         var started = time.GetTimestamp();
         try
         {

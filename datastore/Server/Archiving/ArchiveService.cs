@@ -16,7 +16,7 @@ using Raft.Server.Rpc;
 
 namespace Raft.Server.Archiving;
 
-/// <summary>Implements raft.v1.Archive. All methods require the root role, because they expose all data.</summary>
+/// <summary>Implements raft.v1.Archive. Its calls start once this member has applied all acknowledged writes.</summary>
 internal sealed class ArchiveService(MemberHost host, ServerOptions options, CallerAuthenticator callers, TimeProvider time)
     : Archive.ArchiveBase, IDisposable
 {
@@ -101,16 +101,11 @@ internal sealed class ArchiveService(MemberHost host, ServerOptions options, Cal
         });
     }
 
-    /// <summary>Authorizes and admits a call, and serves it once this member has applied all acknowledged writes.</summary>
+    /// <summary>Serves a call if it gets one of the slots.</summary>
     private async Task RunAsync(SemaphoreSlim? slots, ServerCallContext context, Func<ArchiveCall, Task> serveAsync)
     {
         var stopping = host.Stopping;
-        var member = host.Require();
-
-        // Authorize after the barrier, because a lagging member may not know yet that authentication has been enabled.
-        await member.Node.ReadBarrierAsync();
-        await callers.RequireRootAsync(member, context);
-        using var call = new ArchiveCall(member, time, context.CancellationToken, stopping);
+        using var call = new ArchiveCall(host.Require(), time, context.CancellationToken, stopping);
         if (slots is not null && !await slots.WaitAsync(TimeSpan.Zero))
         {
             throw new RpcException(new Status(

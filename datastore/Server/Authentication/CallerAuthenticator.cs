@@ -8,7 +8,7 @@ using Raft.KeyValue.Auth;
 using Raft.Node;
 using Raft.Protocol;
 using Raft.Protocol.V1;
-using Raft.Server.Accounting;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -70,7 +70,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
     }
 
     /// <summary>Returns the user whose account a call is charged to, or null. It never waits, and grants no access.</summary>
-    public string? FindUser(RunningMember? member, HttpContext context, bool acceptsCertificate)
+    public string? FindUser(RunningMember? member, HttpContext context)
     {
         if (member is not { Node.Store.Auth.IsEnabled: true })
         {
@@ -79,7 +79,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
 
         if (FindToken(context) is not { } token)
         {
-            return acceptsCertificate ? FindCertified(member, context)?.User : null;
+            return Call.Of(context).IsJson ? null : FindCertified(member, context)?.User;
         }
 
         // The library validates a signed token synchronously, because its key is local.
@@ -106,7 +106,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
     private async ValueTask<AuthIdentity?> ResolveAsync(RunningMember member, HttpContext context)
     {
         var identity = await IdentifyAsync(member, context);
-        CallRecord.Of(context).User = identity?.User;
+        Call.Of(context).Caller.User = identity?.User;
         if (member.Node.ClusterVersion < ClusterVersion.PasswordStamps && identity is not null)
         {
             // Other members may not know stamps, so only this one can refuse the signed token of a former password.

@@ -6,6 +6,7 @@ using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Rpc;
 using Raft.Server.Services;
@@ -39,10 +40,10 @@ internal sealed class CoordinationCall(
     /// <summary>
     /// Whether the client canceled the call. If the call was interrupted for any other reason, the client can resume it on another member.
     /// </summary>
-    public bool IsCanceled => context.CancellationToken.IsCancellationRequested || CallDeadline.Of(context.GetHttpContext()).HasLeft;
+    public bool IsCanceled => context.CancellationToken.IsCancellationRequested || Call.Of(context).Deadline.HasLeft;
 
     /// <summary>Lets the following writes take effect although the client has left.</summary>
-    public void BeginCleanup() => CallDeadline.Of(context.GetHttpContext()).IsCleaningUp = true;
+    public void BeginCleanup() => Call.Of(context).Deadline.IsCleaningUp = true;
 
     /// <summary>Creates an error with the UNKNOWN code, as in etcd.</summary>
     public static RpcException CreateRejection(string text) => new(new Status(StatusCode.Unknown, text));

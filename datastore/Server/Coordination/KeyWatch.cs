@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
+using Raft.Server.Budgets;
 using Raft.Serving.Watching;
 
 namespace Raft.Server.Coordination;

@@ -7,10 +7,12 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Raft.Server.Admission;
-using Raft.Server.Authentication;
+using Raft.Server.Calls;
+using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
+using Raft.Server.Rpc;
 
 namespace Raft.Server.Gateway;
 
@@ -39,8 +41,8 @@ internal static class GatewayEndpoints
         {
             var target = new GatewayMethod(method, endpoints.ServiceProvider);
             endpoints.Map(
-                path, (HttpContext context, ServerOptions options, CallLimiter calls, RequestBudget requests, ResponseBudget responses) =>
-                AdmitAsync(context, calls, target, () => ServeAsync(context, options, requests, responses, target)))
+                path, (HttpContext context, ServerOptions options, CallEntry entry, RequestBudget requests, ResponseBudget responses) =>
+                AdmitAsync(context, entry, target, () => ServeAsync(context, options, requests, responses, target)))
                 .WithMetadata(target);
         }
     }
@@ -54,7 +56,7 @@ internal static class GatewayEndpoints
         }
     }
 
-    private static async Task AdmitAsync(HttpContext context, CallLimiter calls, GatewayMethod target, Func<Task> serve)
+    private static async Task AdmitAsync(HttpContext context, CallEntry entry, GatewayMethod target, Func<Task> serve)
     {
         var (method, isWebSocket) = (target.Method, context.WebSockets.IsWebSocketRequest);
         context.Response.ContentType = "application/json";
@@ -64,21 +66,21 @@ internal static class GatewayEndpoints
             return;
         }
 
-        // As in etcd, the gateway disregards client certificates.
-        var services = context.RequestServices;
-        var auth = services.GetRequiredService<MemberHost>().Running?.Node.Store.Auth;
-        var isAdmitted = services.GetRequiredService<AuthGate>().Admits(auth, context: null);
-        var isStream = CallLimiter.IsStream(method.Name, method.IsServerStreaming);
-        using var place = isAdmitted ? calls.TryStart(context, isStream, acceptsCertificate: false) : null;
-        if (place is null)
+        var call = Call.Begin(context, target.Policy);
+        call.IsJson = true;
+        if (entry.Admit(call, context, out var place) is { } refusal)
         {
-            var rejection = isAdmitted ? AdmissionErrors.TooManyCalls : AuthGate.Closed;
-            services.GetRequiredService<GrpcMetrics>().Rejected(target.Endpoint, rejection.StatusCode);
-            await FailAsync(context, method, rejection);
+            var metrics = context.RequestServices.GetRequiredService<GrpcMetrics>().Find(target.Endpoint);
+            metrics?.Start(context);
+            context.RequestServices.GetRequiredService<CallReports>().Reject(call, metrics, refusal);
+            await FailAsync(context, method, refusal);
             return;
         }
 
-        await (isWebSocket ? GatewayWebSocket.ServeAsync(context, serve) : serve());
+        using (place)
+        {
+            await (isWebSocket ? GatewayWebSocket.ServeAsync(context, serve) : serve());
+        }
     }
 
     private static async Task ServeAsync(
@@ -124,7 +126,7 @@ internal static class GatewayEndpoints
         // As in etcd, the rest of the body is ignored, and an empty body is an empty request.
         var json = await values.FirstOrDefaultAsync() ?? new(new("{}"u8.ToArray()), target.Method.InputType);
         target = target.For(json.Text);
-        await using var call = new LocalCall(context, target.Endpoint, target.Path, target.IsRange ? new JsonListWriter(context) : null);
+        await using var call = target.CreateCall(context);
         await call.SendAsync(json.ToMessage(target.Method.InputType));
         call.EndSending();
         await (target.IsRange ? call.NextAsync(target.Method.OutputType.Parser) // waits until the writer has sent the response
@@ -139,7 +141,7 @@ internal static class GatewayEndpoints
     private static async Task ServeRequestStreamAsync(
         HttpContext context, GatewayMethod target, RequestBodyReader body, IAsyncEnumerable<JsonRequest> values)
     {
-        await using var call = new LocalCall(context, target.Endpoint, target.Path);
+        await using var call = target.CreateCall(context);
         var sending = SendAsync(target.Method, values, call);
         try
         {
@@ -176,7 +178,7 @@ internal static class GatewayEndpoints
     {
         var response = await call.NextAsync(method.OutputType.Parser)
             ?? throw new RpcException(new Status(StatusCode.Internal, $"raftserver: {method.Name} returned no response"));
-        await responses.EnsureReservedAsync(context, response.CalculateSize(), GatewayRoutes.MayWrite(method));
+        await responses.EnsureReservedAsync(context, response.CalculateSize(), Call.Of(context).Policy.Kind != MethodKind.Read);
         var json = await FormatAsync(context, response, isStreamed: false);
         await ResponseBudget.AwaitResponseAsync(WriteAsync(context, method, json), context, json.Length);
     }

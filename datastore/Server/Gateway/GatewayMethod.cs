@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Diagnostics;
 using Google.Protobuf.Reflection;
+using Raft.Server.Calls;
+using Raft.Server.Dispatch;
+using Raft.Server.Metrics;
+using Raft.Server.Rpc;
 
 namespace Raft.Server.Gateway;
 
@@ -8,6 +13,8 @@ namespace Raft.Server.Gateway;
 internal sealed class GatewayMethod(MethodDescriptor method, IServiceProvider services)
 {
     public MethodDescriptor Method => method;
+
+    public MethodPolicy Policy { get; } = MethodTable.Get(method.Service.FullName, method.Name);
 
     public string Path { get; } = $"/{method.Service.FullName}/{method.Name}";
 
@@ -18,6 +25,29 @@ internal sealed class GatewayMethod(MethodDescriptor method, IServiceProvider se
     public Endpoint Endpoint => field ??= services.GetRequiredService<EndpointDataSource>().Endpoints
         .OfType<RouteEndpoint>()
         .First(endpoint => endpoint.RoutePattern.RawText == Path);
+
+    /// <summary>Creates the gRPC call for a request. As in etcd, the metrics count it only once it has a valid message.</summary>
+    public LocalCall CreateCall(HttpContext outer)
+    {
+        var call = Call.Of(outer);
+        call.Policy = Policy;
+        MethodMetrics? metrics = null;
+        return new(outer, Endpoint, Path, IsRange ? new JsonListWriter(outer) : null)
+        {
+            Starting = (context, message) =>
+            {
+                (call.Started, metrics) = (Stopwatch.GetTimestamp(), services.GetRequiredService<GrpcMetrics>().Find(Endpoint));
+                metrics?.Start(context);
+
+                // Streamed requests are counted as they are read.
+                if (!method.IsClientStreaming)
+                {
+                    metrics?.Received(message.CalculateSize());
+                }
+            },
+            Ended = context => services.GetRequiredService<CallReports>().End(call, context, metrics),
+        };
+    }
 
     /// <summary>Returns the target that serves a request (see <see cref="GatewayRoutes.Select"/>).</summary>
     public GatewayMethod For(string json) =>

@@ -70,16 +70,6 @@ internal static class GatewayRoutes
         ("/v3/election/resign", "Election/Resign"),
     ];
 
-    /// <summary>Unary methods that never change the store.</summary>
-    private static readonly HashSet<string> Reads =
-    [
-        "Range", "LeaseTimeToLive", "LeaseLeases", "MemberList", "Status", "Hash", "HashKV", "AuthStatus", "UserGet", "UserList",
-        "RoleGet", "RoleList", "Leader",
-    ];
-
-    /// <summary>Whether the method can change the store.</summary>
-    public static bool MayWrite(MethodDescriptor method) => !Reads.Contains(method.Name);
-
     /// <summary>
     /// Returns the method that serves a request to the route of the given method. Existing clients send HashKV requests to
     /// <c>/v3/maintenance/hash</c>, and Hash would silently ignore their revision.

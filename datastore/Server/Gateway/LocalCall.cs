@@ -2,21 +2,19 @@
 
 using System.IO.Pipelines;
 using System.Net;
-using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Accounting;
-using Raft.Server.Admission;
+using Raft.Server.Calls;
 using Raft.Server.Lists;
-using Raft.Server.Metrics;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Gateway;
 
 /// <summary>
-/// An in-process gRPC call. The request passes through the same endpoint and interceptors as a request from a gRPC client.
+/// An in-process gRPC call. The request passes through the same endpoint and checks as a request from a gRPC client.
 /// </summary>
 internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLifetimeFeature, IAsyncDisposable
 {
@@ -30,7 +28,6 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
     private readonly Pipe _response = new();
     private readonly CancellationTokenSource _aborted;
     private readonly DefaultHttpContext _context;
-    private StrongBox<CallMetrics>? _metrics;
 
     /// <summary>Starts on first use, after which only the endpoint may use the context, which is not thread-safe.</summary>
     private readonly Lazy<Task> _running;
@@ -57,17 +54,22 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         features.Set(outer.Features.Get<IHttpConnectionFeature>());
         features.Set(outer.Features.Get<IConnectionLifetimeNotificationFeature>());
         features.Set(outer.Features.Get<ConnectionAccount>());
-        features.Set(outer.Features.Get<Holder>());
-        features.Set(outer.Features.Get<Reservation>());
-        features.Set(outer.Features.Get<ResponseReservation>());
+        features.Set(Call.Of(outer));
         features.Set(list);
         features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(_response.Writer.AsStream()));
         features.Set<IHttpResponseTrailersFeature>(this);
         features.Set<IHttpRequestLifetimeFeature>(this);
         _context = new DefaultHttpContext(features) { RequestServices = outer.RequestServices };
         _context.SetEndpoint(endpoint);
+        Call.Of(outer).Deadline = new(_context);
         _running = new(() => RunAsync(endpoint.RequestDelegate!));
     }
+
+    /// <summary>Gets the gRPC request and its first message, before the endpoint runs.</summary>
+    public Action<HttpContext, IMessage>? Starting { get; init; }
+
+    /// <summary>Gets the gRPC request after the endpoint has run.</summary>
+    public Action<HttpContext>? Ended { get; init; }
 
     public IHeaderDictionary Trailers { get; set; } = new HeaderDictionary();
 
@@ -77,11 +79,9 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
 
     public async Task SendAsync(IMessage message)
     {
-        if (_metrics is null)
+        if (!_running.IsValueCreated)
         {
-            // Start recording metrics lazily so that, as in etcd, a request with invalid JSON is not counted as a call.
-            _metrics = new(_context.RequestServices.GetRequiredService<GrpcMetrics>().Start(_context));
-            _metrics.Value.ReceivedRequest(message.CalculateSize());
+            Starting?.Invoke(_context, message);
             _ = _running.Value;
         }
 
@@ -174,7 +174,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         {
             await Task.Yield();
             await endpoint(_context);
-            _metrics?.Value.End(_context);
+            Ended?.Invoke(_context);
             await _context.Response.CompleteAsync();
         }
         catch (Exception error)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Server.Admission;
+using Raft.Server.Budgets;
 
 namespace Raft.Server.Lists;
 

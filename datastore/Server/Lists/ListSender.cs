@@ -5,6 +5,7 @@ using Raft.KeyValue;
 using Raft.KeyValue.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
+using Raft.Server.Calls;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Lists;
@@ -212,7 +213,7 @@ internal sealed class ListSender(
         var guarded = _memory.AwaitSendAsync(sending);
         try
         {
-            await CallDeadline.Of(context).WaitAsync(async ended =>
+            await Call.Of(context).Deadline.WaitAsync(async ended =>
             {
                 await guarded.WaitAsync(ended);
                 return true;

@@ -3,7 +3,7 @@
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Raft.Protocol.Etcd;
-using Raft.Server.Accounting;
+using Raft.Server.Calls;
 using Raft.Server.Metrics;
 using Raft.Server.Rpc;
 
@@ -29,7 +29,7 @@ internal sealed class StreamListWriter(HttpContext context, MethodMetrics? metri
         var responseLength = bytes.Length + (rest?.CalculateSize() ?? 0);
         var messageLength = 1 + CodedOutputStream.ComputeLengthSize(responseLength) + responseLength;
         metrics?.Sent(messageLength);
-        CallRecord.Of(context).Bytes += messageLength;
+        Call.Of(context).Bytes += messageLength;
 
         MessageFrame.WritePrefix(_body, messageLength);
         WriteFieldPrefix(responseLength);

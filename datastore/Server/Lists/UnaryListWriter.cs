@@ -6,6 +6,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
+using Raft.Server.Calls;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Lists;
@@ -60,7 +61,7 @@ internal sealed class UnaryListWriter(HttpContext context) : ListWriter
     /// </summary>
     public override async Task FailAsync()
     {
-        var deadline = CallDeadline.Of(context);
+        var deadline = Call.Of(context).Deadline;
         while (_missing > 0)
         {
             var bytes = (int)(_missing < 2 * ResponseBudget.LargeBytes ? _missing : ResponseBudget.LargeBytes);

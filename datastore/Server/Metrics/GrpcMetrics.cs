@@ -4,8 +4,7 @@ using System.Collections.Frozen;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Raft.Metrics;
-using Raft.Protocol.V1;
-using Raft.Server.Accounting;
+using Raft.Server.Rpc;
 
 namespace Raft.Server.Metrics;
 
@@ -24,9 +23,8 @@ internal sealed class GrpcMetrics
     private readonly Lazy<FrozenDictionary<IMethod, MethodMetrics>> _methods;
 
     /// <param name="endpoints">The endpoint source. It is read lazily, because the endpoints may not all be registered yet.</param>
-    public GrpcMetrics(EndpointDataSource endpoints, CallAccounting? accounting = null)
+    public GrpcMetrics(EndpointDataSource endpoints)
     {
-        Accounting = accounting;
         Started = _all.Counters("grpc_server_started_total", "RPCs started on the server.", MethodLabels);
         Handled = _all.Counters(
             "grpc_server_handled_total", "RPCs completed on the server, by status code.", ["grpc_code", .. MethodLabels]);
@@ -46,13 +44,10 @@ internal sealed class GrpcMetrics
             "etcd_server_client_requests_total", "Calls by type and by the client's API version.", "client_api_version", "type");
         (UnaryClients, StreamClients) = (new(requests, "unary"), new(requests, "stream"));
         _methods = new(() => endpoints.Endpoints
-            .Select(static endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method)
-            .OfType<IMethod>()
-            .Where(static method => method.ServiceName != Bootstrap.Descriptor.FullName)
+            .Where(static endpoint => endpoint.Metadata.GetMetadata<MethodPolicy>() is { Access: not Access.Peer })
+            .Select(static endpoint => endpoint.Metadata.GetRequiredMetadata<GrpcMethodMetadata>().Method)
             .ToFrozenDictionary(static method => method, method => new MethodMetrics(this, method)));
     }
-
-    public CallAccounting? Accounting { get; }
 
     public MetricFamily<Counter> Started { get; }
 
@@ -89,34 +84,6 @@ internal sealed class GrpcMetrics
     /// <summary>Returns the metrics of the requested method, or null if its calls are not counted.</summary>
     public MethodMetrics? Find(HttpContext context) => Find(context.GetEndpoint());
 
-    /// <summary>Records a call that the JSON gateway rejected without invoking the gRPC method.</summary>
-    public void Rejected(Endpoint? method, StatusCode code) => Find(method)?.Rejected(code);
-
-    public CallMetrics Start(HttpContext context)
-    {
-        var method = Find(context);
-        method?.Clients.Count(context);
-        return CallMetrics.Start(method);
-    }
-
     public MethodMetrics? Find(Endpoint? endpoint) =>
         endpoint?.Metadata.GetMetadata<GrpcMethodMetadata>() is { } metadata ? _methods.Value.GetValueOrDefault(metadata.Method) : null;
-}
-
-/// <summary>Records the metrics for one call. The default value records nothing.</summary>
-internal readonly record struct CallMetrics(MethodMetrics? Method, long Started)
-{
-    public static CallMetrics Start(MethodMetrics? method) => method is null ? default : new(method, method.Start());
-
-    /// <summary>Records the request of a unary or server-streaming call. Streamed requests are counted as they are read.</summary>
-    public void ReceivedRequest(long bytes)
-    {
-        if (Method is { IsClientStreaming: false })
-        {
-            Method.Received(bytes);
-        }
-    }
-
-    /// <summary>Records the completion of the call. Must be called before the server finishes the response.</summary>
-    public void End(HttpContext context) => Method?.End(Started, context);
 }

@@ -25,7 +25,7 @@ internal sealed class CallDeadline : ICaller
     private readonly long _arrived = Stopwatch.GetTimestamp();
     private readonly CancellationToken _aborted;
 
-    private CallDeadline(HttpContext context)
+    public CallDeadline(HttpContext context)
     {
         _aborted = context.RequestAborted;
         Timeout = context.Request.Headers.GrpcTimeout is [{ } text] && Parse(text) is { TotalMilliseconds: < int.MaxValue / 2 } timeout
@@ -43,27 +43,12 @@ internal sealed class CallDeadline : ICaller
     /// <summary>Whether the call's further writes clean up after a client that has left. They neither wait nor are dropped.</summary>
     public bool IsCleaningUp { get; set; }
 
-    /// <summary>Returns the deadline of a call. The first use starts it, and must not be concurrent.</summary>
-    public static CallDeadline Of(HttpContext context)
-    {
-        if (context.Features.Get<CallDeadline>() is not { } deadline)
-        {
-            context.Features.Set(deadline = new(context));
-        }
-
-        return deadline;
-    }
-
-    /// <inheritdoc cref="Of(HttpContext)"/>
-    public static CallDeadline Of(ServerCallContext context) => Of(context.GetHttpContext());
-
     /// <summary>
     /// Middleware for a method that writes its response itself, and enforces its own deadline. gRPC for ASP.NET Core would complete the
-    /// response from a timer, possibly during a write.
+    /// response from a timer, possibly during a write. The call's deadline has started by then.
     /// </summary>
     public static Task HideFromGrpcAsync(HttpContext context, RequestDelegate next)
     {
-        Of(context);
         context.Request.Headers.GrpcTimeout = default;
         return next(context);
     }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Collections.Frozen;
 using System.Globalization;
 using Grpc.Core;
 using Raft.Protocol.V1;
@@ -8,9 +7,7 @@ using Raft.Protocol.V1;
 namespace Raft.Server.Rpc;
 
 /// <summary>
-/// Reads the gRPC metadata that associates a request with a client session (see <c>docs/reference/client-sessions.md</c>). Supported writes
-/// are stamped with the session, and reads are accepted because they are always safe to retry. Any other request with this metadata is
-/// rejected, so that the exactly-once guarantee is never silently dropped.
+/// Reads the gRPC metadata that associates a request with a client session (see <c>docs/reference/client-sessions.md</c>).
 /// </summary>
 internal static class SessionMetadata
 {
@@ -18,55 +15,28 @@ internal static class SessionMetadata
     private const string Sequence = "raft-sequence";
     private const string Acknowledged = "raft-acknowledged";
 
-    /// <summary>Methods that propose exactly one command. Their services add the session stamp to that command.</summary>
-    private static readonly FrozenSet<string> Stamped = Methods(
-        ("etcdserverpb.KV", "Put DeleteRange Txn Compact"),
-        ("etcdserverpb.Lease", "LeaseGrant LeaseRevoke"),
-        ("etcdserverpb.Maintenance", "Alarm Downgrade"),
-        ("etcdserverpb.Auth", "AuthEnable AuthDisable UserAdd UserDelete UserChangePassword UserGrantRole UserRevokeRole "
-            + "RoleAdd RoleDelete RoleGrantPermission RoleRevokePermission"));
-
-    /// <summary>Methods that are safe to retry without a session.</summary>
-    private static readonly FrozenSet<string> Reads = Methods(
-        ("etcdserverpb.KV", "Range RangeStream"),
-        ("etcdserverpb.Lease", "LeaseTimeToLive LeaseLeases"),
-        ("etcdserverpb.Cluster", "MemberList"),
-        ("etcdserverpb.Maintenance", "Status Hash HashKV Snapshot"),
-        ("etcdserverpb.Auth", "AuthStatus Authenticate UserGet UserList RoleGet RoleList"),
-        ("raft.v1.Bootstrap", "Identity"),
-        ("raft.v1.MemberStatus", "Watch"));
-
-    /// <summary>Validates the session metadata. Must be called before each request.</summary>
+    /// <summary>Validates the session metadata. Returns the stamp for the call's command, or null if that gets none.</summary>
     /// <exception cref="RpcException">INVALID_ARGUMENT: the metadata is invalid, or the method does not support sessions.</exception>
-    public static void Check(HttpContext context)
+    public static SessionStamp? Read(HttpContext context, MethodPolicy method)
     {
-        if (!IsSent(context.Request.Headers))
+        if (method.Sessions == SessionUse.Ignored || !IsSent(context.Request.Headers))
         {
-            return;
+            return null;
         }
 
-        // Exempt gRPC's built-in services, such as health and reflection, because clients attach their metadata to every call.
-        var path = context.Request.Path.Value!;
-        if (path.StartsWith("/grpc.", StringComparison.Ordinal))
+        if (method.Sessions == SessionUse.Refused)
         {
-            return;
-        }
-
-        if (!Stamped.Contains(path) && !Reads.Contains(path))
-        {
+            var stamped = MethodTable.All.Where(static one => one.Sessions == SessionUse.Stamped).Select(static one => one.Name);
             throw Invalid(
-                $"{path[1..]} does not support sessions; omit {Session}, {Sequence} and {Acknowledged}. "
-                + "Supported methods: "
-                + string.Join(
-                    ", ", Stamped.Select(static method => method[(method.LastIndexOf('/') + 1)..]).Order(StringComparer.Ordinal)));
+                $"{method.Service}/{method.Name} does not support sessions; omit {Session}, {Sequence} and {Acknowledged}. "
+                + $"Supported methods: {string.Join(", ", stamped.Order(StringComparer.Ordinal))}");
         }
 
-        Stamp(context);
+        var stamp = Parse(context);
+        return method.Sessions == SessionUse.Stamped ? stamp : null;
     }
 
-    /// <summary>Returns the session stamp for the request's command, or null if the client does not use a session.</summary>
-    /// <exception cref="RpcException">INVALID_ARGUMENT: the metadata is invalid.</exception>
-    public static SessionStamp? Stamp(HttpContext context)
+    private static SessionStamp? Parse(HttpContext context)
     {
         var session = Number(context, Session, smallest: 1);
         var sequence = Number(context, Sequence, smallest: 1);
@@ -99,10 +69,6 @@ internal static class SessionMetadata
             ? number
             : throw Invalid($"{name} must be sent once, as a decimal number from {smallest} to {ulong.MaxValue}");
     }
-
-    private static FrozenSet<string> Methods(params (string Service, string Names)[] methods) =>
-        methods.SelectMany(static service => service.Names.Split(' ').Select(name => $"/{service.Service}/{name}"))
-            .ToFrozenSet(StringComparer.Ordinal);
 
     private static RpcException Invalid(string text) => new(new Status(StatusCode.InvalidArgument, "raftserver: " + text));
 }

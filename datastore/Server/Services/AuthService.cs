@@ -6,13 +6,13 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Requests;
-using Raft.Node;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -26,7 +26,7 @@ namespace Raft.Server.Services;
 /// </summary>
 internal sealed class AuthService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, PasswordHashing passwords, TokenSigning tokens, WriteGate writes,
-    ILogger<AuthService> logger)
+    Proposer proposer, ILogger<AuthService> logger)
     : Auth.AuthBase
 {
     private const int TokenLetters = 32;
@@ -48,7 +48,7 @@ internal sealed class AuthService(
     public override async Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+        await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
         if (CallerAuthenticator.FindCredentials(context.GetHttpContext()) is not null)
         {
             await callers.AuthenticateAsync(member, context);
@@ -66,7 +66,7 @@ internal sealed class AuthService(
         while (true)
         {
             context.CancellationToken.ThrowIfCancellationRequested();
-            await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+            await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
             var auth = GetAuth(member);
             if (verified is null || verified != auth.FindPasswordStamp(request.Name))
             {
@@ -93,23 +93,18 @@ internal sealed class AuthService(
                 grant.PasswordStamp = stamp;
             }
 
-            try
+            // If the revision is old, the password may have changed.
+            var result = await writes.ProposeAsync(member.Node, new Command { GrantToken = grant }, context.GetHttpContext());
+            if (result.Error != AuthError.OldRevision)
             {
-                var response = await ProposeAsync<AuthenticateResponse>(member, new Command { GrantToken = grant }, context);
-                response.Header = member.CompleteHeader(response.Header);
-                response.Token = token;
-                return response;
-            }
-            catch (CommandRejectedException rejection) when (rejection.Error == AuthError.OldRevision)
-            {
-                // The password may have changed.
+                RpcErrors.ThrowIfError(result.Error);
+                return new() { Header = member.CompleteHeader(((AuthenticateResponse)result.Response!).Header), Token = token };
             }
         }
     }
 
     public override async Task<AuthUserAddResponse> UserAdd(AuthUserAddRequest request, ServerCallContext context)
     {
-        await CheckRootAsync(context);
         var hash = request.Options is { NoPassword: true } ? "" : await HashAsync(request.Password, context);
         request.Password = "";
         request.HashedPassword = hash;
@@ -129,11 +124,10 @@ internal sealed class AuthService(
         return new AuthUserGetResponse { Header = member.CompleteHeader(null), Roles = { user.Roles } };
     }
 
-    public override async Task<AuthUserListResponse> UserList(AuthUserListRequest request, ServerCallContext context)
+    public override Task<AuthUserListResponse> UserList(AuthUserListRequest request, ServerCallContext context)
     {
-        var (member, auth, identity) = await ReadAsync(context);
-        RpcErrors.ThrowIfError(auth.CheckRoot(identity));
-        return new AuthUserListResponse { Header = member.CompleteHeader(null), Users = { auth.Users } };
+        var member = host.Require();
+        return Task.FromResult(new AuthUserListResponse { Header = member.CompleteHeader(null), Users = { GetAuth(member).Users } });
     }
 
     public override Task<AuthUserDeleteResponse> UserDelete(AuthUserDeleteRequest request, ServerCallContext context) =>
@@ -146,7 +140,6 @@ internal sealed class AuthService(
     public override async Task<AuthUserChangePasswordResponse> UserChangePassword(
         AuthUserChangePasswordRequest request, ServerCallContext context)
     {
-        await CheckRootAsync(context);
         var hash = request.Password.Length == 0 ? "" : await HashAsync(request.Password, context);
         request.Password = "";
         request.HashedPassword = hash;
@@ -157,9 +150,7 @@ internal sealed class AuthService(
     /// <summary>Changes a user's password only if it differs, and returns whether it did.</summary>
     public async Task<bool> EnsurePasswordAsync(string name, string password, ServerCallContext context)
     {
-        var (_, auth, identity) = await ReadAsync(context);
-        RpcErrors.ThrowIfError(auth.CheckRoot(identity));
-        var user = auth.FindUser(name) ?? throw RpcErrors.Create(AuthError.UserNotFound);
+        var user = GetAuth(host.Require()).FindUser(name) ?? throw RpcErrors.Create(AuthError.UserNotFound);
         var isCurrent = password.Length == 0 || user.PasswordHash.IsEmpty
             ? password.Length == 0 && user.PasswordHash.IsEmpty
             : await passwords.MatchesAsync(password, user.PasswordHash.Memory, GetClient(context), context.CancellationToken);
@@ -205,11 +196,10 @@ internal sealed class AuthService(
         };
     }
 
-    public override async Task<AuthRoleListResponse> RoleList(AuthRoleListRequest request, ServerCallContext context)
+    public override Task<AuthRoleListResponse> RoleList(AuthRoleListRequest request, ServerCallContext context)
     {
-        var (member, auth, identity) = await ReadAsync(context);
-        RpcErrors.ThrowIfError(auth.CheckRoot(identity));
-        return new AuthRoleListResponse { Header = member.CompleteHeader(null), Roles = { auth.Roles } };
+        var member = host.Require();
+        return Task.FromResult(new AuthRoleListResponse { Header = member.CompleteHeader(null), Roles = { GetAuth(member).Roles } });
     }
 
     public override Task<AuthRoleDeleteResponse> RoleDelete(AuthRoleDeleteRequest request, ServerCallContext context) =>
@@ -232,25 +222,16 @@ internal sealed class AuthService(
     {
         var member = host.Require();
         RpcErrors.ThrowIfError(RequestValidator.ValidateSize(command, options.MaxRequestBytes));
-        command.Session = SessionMetadata.Stamp(context.GetHttpContext());
-        command.Identity = await callers.AuthenticateAsync(member, context);
-        var response = await ProposeAsync<TResponse>(member, command, context);
+        var response = await proposer.ProposeAsync<TResponse>(member, command, context);
         complete(response, member.CompleteHeader(null));
         return response;
-    }
-
-    private async Task<TResponse> ProposeAsync<TResponse>(RunningMember member, Command command, ServerCallContext context)
-        where TResponse : class, IMessage
-    {
-        var result = await writes.ProposeAsync(member.Node, command, context.GetHttpContext());
-        return result.Error is { } error ? throw new CommandRejectedException(error) : (TResponse)result.Response!;
     }
 
     /// <summary>Returns the current users and roles, along with the caller's identity.</summary>
     private async Task<(RunningMember Member, AuthState Auth, AuthIdentity? Identity)> ReadAsync(ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+        await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
         var identity = await callers.AuthenticateAsync(member, context);
         using var view = member.Node.Store.OpenView();
         return (member, view.Auth, identity);
@@ -281,16 +262,7 @@ internal sealed class AuthService(
         RpcErrors.ThrowIfError(rejection);
     }
 
-    private static IPAddress? GetClient(ServerCallContext context) => context.GetHttpContext().Connection.RemoteIpAddress;
-
-    /// <summary>
-    /// Rejects callers without permission before the expensive password hash is computed. The state machine checks the permission again.
-    /// </summary>
-    private async Task CheckRootAsync(ServerCallContext context)
-    {
-        var (_, auth, identity) = await ReadAsync(context);
-        RpcErrors.ThrowIfError(auth.CheckRoot(identity));
-    }
+    private static IPAddress? GetClient(ServerCallContext context) => Call.Of(context).Caller.Address;
 
     private async Task<string> HashAsync(string password, ServerCallContext context) =>
         await passwords.HashAsync(password, GetClient(context), context.CancellationToken) ?? throw new RpcException(PasswordTooLong);

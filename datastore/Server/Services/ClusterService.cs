@@ -3,7 +3,8 @@
 using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
-using Raft.Server.Authentication;
+using Raft.Server.Calls;
+using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -11,7 +12,7 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Services;
 
 /// <summary>Implements etcdserverpb.Cluster. Every user can read the member list; changes require the root role.</summary>
-internal sealed class ClusterService(MemberHost host, CallerAuthenticator callers) : Cluster.ClusterBase
+internal sealed class ClusterService(MemberHost host, MethodGuard guard) : Cluster.ClusterBase
 {
     /// <summary>Limits for the peer URLs of a member. Every member list and every snapshot contains these URLs.</summary>
     private const int UrlsMax = 16;
@@ -27,17 +28,18 @@ internal sealed class ClusterService(MemberHost host, CallerAuthenticator caller
         var member = host.Require();
         if (request.Linearizable)
         {
-            await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+            await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
         }
 
-        await callers.RequireUserAsync(member, context);
+        await guard.AuthorizeAsync(context);
         return new MemberListResponse { Header = CreateHeader(member), Members = { member.Node.Members } };
     }
 
     public override async Task<MemberAddResponse> MemberAdd(MemberAddRequest request, ServerCallContext context)
     {
         CheckUrls(request.PeerURLs);
-        var member = await RequireRootAsync(context);
+        await guard.AuthorizeAsync(context);
+        var member = host.Require();
         var response = await member.Node.AddMemberAsync(request);
         response.Header = CreateHeader(member);
         return response;
@@ -45,7 +47,7 @@ internal sealed class ClusterService(MemberHost host, CallerAuthenticator caller
 
     public override async Task<MemberRemoveResponse> MemberRemove(MemberRemoveRequest request, ServerCallContext context)
     {
-        var member = await RequireRootAsync(context);
+        var member = host.Require();
         var response = await member.Node.RemoveMemberAsync(request);
         response.Header = CreateHeader(member);
         return response;
@@ -53,7 +55,7 @@ internal sealed class ClusterService(MemberHost host, CallerAuthenticator caller
 
     public override async Task<MemberPromoteResponse> MemberPromote(MemberPromoteRequest request, ServerCallContext context)
     {
-        var member = await RequireRootAsync(context);
+        var member = host.Require();
         var response = await member.Node.PromoteMemberAsync(request);
         response.Header = CreateHeader(member);
         return response;
@@ -61,8 +63,8 @@ internal sealed class ClusterService(MemberHost host, CallerAuthenticator caller
 
     public override async Task<MemberUpdateResponse> MemberUpdate(MemberUpdateRequest request, ServerCallContext context)
     {
-        var member = await RequireRootAsync(context);
-        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+        var member = host.Require();
+        await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
         var members = member.Node.Members;
         if (members.All(known => known.ID != request.ID))
         {
@@ -82,13 +84,6 @@ internal sealed class ClusterService(MemberHost host, CallerAuthenticator caller
 
     /// <summary>Returns a header without a revision, as in etcd.</summary>
     private static ResponseHeader CreateHeader(RunningMember member) => member.CompleteHeader(new ResponseHeader());
-
-    private async ValueTask<RunningMember> RequireRootAsync(ServerCallContext context)
-    {
-        var member = host.Require();
-        await callers.RequireRootAsync(member, context);
-        return member;
-    }
 
     private static void CheckUrls(Google.Protobuf.Collections.RepeatedField<string> urls)
     {

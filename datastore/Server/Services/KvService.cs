@@ -8,9 +8,10 @@ using Raft.KeyValue.Requests;
 using Raft.KeyValue.Standby;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
+using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
 using Raft.Server.Lists;
 using Raft.Server.Metrics;
@@ -21,12 +22,12 @@ namespace Raft.Server.Services;
 
 /// <summary>
 /// Implements etcdserverpb.KV. The service proposes writes and responds when they have been applied; reads are served from the local store.
-/// The service does its own error conversion, because an interceptor would allocate several objects per call on this hot path.
+/// The service converts its own errors, because the fast path has nothing else around it.
 /// </summary>
 /// <remarks>See <see cref="WriteAsync"/> for the write path and <see cref="RangeAsync"/> for the read path.</remarks>
 internal sealed class KvService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, ResponseBudget responses, ReadScheduler reads,
-    WriteGate writes, ErrorConverter errors, TimeProvider time)
+    WriteGate writes, MethodGuard guard, ErrorConverter errors, TimeProvider time)
     : KV.KVBase
 {
     /// <summary>Serves the JSON gateway, locks and elections, and the rare clients that miss the fast path.</summary>
@@ -61,7 +62,7 @@ internal sealed class KvService(
     public override Task<CompactionResponse> Compact(CompactionRequest request, ServerCallContext context)
     {
         var compacted = WriteAsync<CompactionResponse>(context.GetHttpContext(), request, invalid: null, new Command { Compact = request });
-        return request.Physical ? errors.ConvertAsync(AwaitCompactionAsync(compacted, context), context) : compacted;
+        return request.Physical ? AwaitCompactionAsync(compacted, context) : compacted;
     }
 
     /// <summary>Returns the fast path for a frequently called method, or null for any other method.</summary>
@@ -79,7 +80,7 @@ internal sealed class KvService(
         MessageParser<TRequest> parser, Func<TRequest, HttpContext, Task<TResponse>> handler)
         where TRequest : class, IMessage<TRequest>
         where TResponse : class =>
-        new(parser, handler, options.ReceivedBytesMax, time);
+        new(parser, guard, handler, options.ReceivedBytesMax, time);
 
     private Task<PutResponse> PutAsync(PutRequest request, HttpContext context) =>
         WriteAsync<PutResponse>(context, request, RequestValidator.Validate(request), new Command { Put = request });
@@ -100,13 +101,12 @@ internal sealed class KvService(
     {
         try
         {
-            var call = CallRecord.Begin(context, request, CallPhase.Consensus);
-            SessionMetadata.Check(context);
-            var member = Open(context, request.Serializable);
+            var call = Call.Of(context).BeginAccess(request, CallPhase.Consensus);
+            var member = host.Require();
             RpcErrors.ThrowIfError(RequestValidator.Validate(request));
-            await AwaitReadBarrierAsync(member, request.Serializable, context);
-            RequireServing(member, request.Serializable);
-            call.Enter(CallPhase.Reading);
+            await AwaitReadBarrierAsync(member, request.Serializable, call);
+            RequireServing(member, request.Serializable, call);
+            call.Phases.Enter(CallPhase.Reading);
             var identity = await callers.AuthenticateAsync(member, context);
             if (writer is not null)
             {
@@ -115,7 +115,7 @@ internal sealed class KvService(
 
             var response = (request.RangeEnd.IsEmpty ? TryReadKey(member, request, identity, context) : null) ?? await reads.RunAsync(
                 context, (member, request, identity), static (read, report) => Read(read.member, read.request, read.identity, report));
-            call.Enter(CallPhase.Other);
+            call.Phases.Enter(CallPhase.Other);
             return response;
         }
         catch (Exception error) when (error is not RpcException)
@@ -138,8 +138,9 @@ internal sealed class KvService(
             var sender = CreateSender(member, request, identity, writer, context);
             await sender.SendAsync();
             member.Node.Store.Operations.Count(new RangeResponse());
-            context.Features.Set(new SentList(sender.SentBytes, sender.ClientTime));
-            CallRecord.Of(context).EndReading(sender.ClientTime);
+            var call = Call.Of(context);
+            call.SentList = (sender.SentBytes, sender.ClientTime);
+            call.Phases.EndReading(sender.ClientTime);
         }
         catch (Exception error) when (error is not RpcException)
         {
@@ -159,18 +160,17 @@ internal sealed class KvService(
     {
         try
         {
-            var call = CallRecord.Begin(context, request, CallPhase.Consensus);
-            SessionMetadata.Check(context);
-            var member = Open(context);
+            var call = Call.Of(context).BeginAccess(request, CallPhase.Consensus);
+            var member = host.Require();
             var isSerializable = RequestShape.IsSerializable(request);
-            await AwaitReadBarrierAsync(member, isSerializable, context);
-            RequireServing(member, isSerializable);
-            call.Enter(CallPhase.Reading);
+            await AwaitReadBarrierAsync(member, isSerializable, call);
+            RequireServing(member, isSerializable, call);
+            call.Phases.Enter(CallPhase.Reading);
             var identity = await callers.AuthenticateAsync(member, context);
             var response = await reads.RunAsync(
                 context, (member, request, identity),
                 static (read, report) => Read(read.member, read.request, read.identity, report));
-            call.Enter(CallPhase.Other);
+            call.Phases.Enter(CallPhase.Other);
             return response;
         }
         catch (Exception error) when (error is not RpcException)
@@ -195,9 +195,8 @@ internal sealed class KvService(
     {
         try
         {
-            CallRecord.Begin(context, request, CallPhase.Queued);
-            command.Session = SessionMetadata.Stamp(context);
-            var member = Open(context);
+            Call.Of(context).BeginAccess(request, CallPhase.Queued);
+            var member = host.Require();
             RpcErrors.ThrowIfError(invalid);
             command.Identity = await callers.AuthenticateAsync(member, context);
             RpcErrors.ThrowIfError(RequestValidator.ValidateSize(request, options.MaxRequestBytes));
@@ -241,27 +240,12 @@ internal sealed class KvService(
         return member.CompleteHeader(Complete(member, view.Txn(request, identity, report)));
     }
 
-    /// <summary>
-    /// Returns the running member, or throws if it cannot serve the request. Learners serve only serializable range requests, as in etcd.
-    /// </summary>
-    private RunningMember Open(HttpContext context, bool isSerializableRange = false)
-    {
-        var member = host.Require();
-        if (!isSerializableRange && member.Node.Status.IsLearner)
-        {
-            throw RpcErrors.NotForLearner(context);
-        }
-
-        member.CheckRequiredLeader(context);
-        return member;
-    }
-
-    private static Task AwaitReadBarrierAsync(RunningMember member, bool isSerializable, HttpContext context) =>
-        isSerializable ? Task.CompletedTask : member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+    private static Task AwaitReadBarrierAsync(RunningMember member, bool isSerializable, Call call) =>
+        isSerializable ? Task.CompletedTask : member.Node.ReadBarrierAsync(call.Deadline);
 
     /// <summary>Another cluster can have later writes than a standby or a frozen source. Call this after the read barrier.</summary>
-    private static void RequireServing(RunningMember member, bool isSerializable) =>
-        RpcErrors.ThrowIfError(isSerializable ? null : StandbyErrors.ForClients(member.Node.Store.Standby));
+    private static void RequireServing(RunningMember member, bool isSerializable, Call call) => RpcErrors.ThrowIfError(
+        !isSerializable && call.Policy.Has(MethodTraits.NotOnStandby) ? StandbyErrors.ForClients(member.Node.Store.Standby) : null);
 
     /// <summary>Counts the operation and fills in the response header. Throws if the store returned an error.</summary>
     private static TResponse Complete<TResponse>(RunningMember member, StoreResult<TResponse> result)

@@ -10,6 +10,7 @@ using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -18,7 +19,7 @@ namespace Raft.Server.Services;
 
 /// <summary>Implements etcdserverpb.Lease.</summary>
 internal sealed class LeaseService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, WriteGate writes, RenewalLimiter renewals,
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, ReadScheduler reads, Proposer proposer, RenewalLimiter renewals,
     TimeProvider time) : Lease.LeaseBase
 {
     /// <summary>The number of permission checks after which a read reports its progress (see <see cref="ReadScheduler"/>).</summary>
@@ -41,8 +42,7 @@ internal sealed class LeaseService(
         request.TTL = Math.Max(request.TTL, _ttlMin);
         try
         {
-            var response = await ProposeAsync<LeaseGrantResponse>(
-                member, context, new Command { LeaseGrant = request, Session = SessionMetadata.Stamp(context.GetHttpContext()) });
+            var response = await proposer.ProposeAsync<LeaseGrantResponse>(member, new() { LeaseGrant = request }, context);
             response.Header = member.CompleteHeader(response.Header);
             return response;
         }
@@ -56,8 +56,8 @@ internal sealed class LeaseService(
     public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        var command = new Command { LeaseRevoke = request, Session = SessionMetadata.Stamp(context.GetHttpContext()) };
-        var header = (await ProposeAsync<LeaseRevokeResponse>(member, context, command)).Header;
+        var command = new Command { LeaseRevoke = request };
+        var header = (await proposer.ProposeAsync<LeaseRevokeResponse>(member, command, context)).Header;
 
         // The original attempt may have started a batched revocation even if this retry did not, so a request in a session always waits
         // for the remaining batches.
@@ -101,12 +101,11 @@ internal sealed class LeaseService(
     public override async Task<LeaseTimeToLiveResponse> LeaseTimeToLive(LeaseTimeToLiveRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await callers.RequireUserAsync(member, context);
         var response = await member.Node.LeaseTimeToLiveAsync(request.ID);
         if (request.Keys && response.TTL >= 0)
         {
             // Read the keys on this member. Sending them from the leader would delay replication if the lease has millions of keys.
-            await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+            await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
             var identity = await callers.AuthenticateAsync(member, context);
             response = await reads.RunAsync(
                 context.GetHttpContext(), (member, identity, response),
@@ -120,7 +119,7 @@ internal sealed class LeaseService(
     public override async Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+        await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
         var identity = await callers.AuthenticateAsync(member, context);
         return await reads.RunAsync(
             context.GetHttpContext(), (member, identity), static (read, report) => ReadLeases(read.member, read.identity, report));
@@ -214,14 +213,5 @@ internal sealed class LeaseService(
 
             await Task.Delay(RevocationPollInterval, time, cancellationToken);
         }
-    }
-
-    private async Task<TResponse> ProposeAsync<TResponse>(RunningMember member, ServerCallContext context, Command command)
-        where TResponse : class, IMessage
-    {
-        command.Identity = await callers.AuthenticateAsync(member, context);
-        var result = await writes.ProposeAsync(member.Node, command, context.GetHttpContext());
-        RpcErrors.ThrowIfError(result.Error);
-        return (TResponse)result.Response!;
     }
 }

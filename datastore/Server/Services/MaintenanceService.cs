@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Google.Protobuf;
 using Grpc.Core;
 using Raft.Consensus;
 using Raft.KeyValue;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Admission;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Pacing;
@@ -22,7 +21,7 @@ namespace Raft.Server.Services;
 /// <summary>Implements etcdserverpb.Maintenance. Everything except the status and the list of alarms requires the root role.</summary>
 internal sealed class MaintenanceService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, SnapshotExports exports,
-    WriteGate writes, ILogger<MaintenanceService> logger)
+    Proposer proposer, ILogger<MaintenanceService> logger)
     : Maintenance.MaintenanceBase
 {
     /// <summary>How long <see cref="Defragment"/> waits for a leader to be elected. By default, etcdctl waits 5 s in total.</summary>
@@ -84,7 +83,7 @@ internal sealed class MaintenanceService(
     /// <summary>Transfers leadership to the given member. As in etcd, the response has no header.</summary>
     public override async Task<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, ServerCallContext context)
     {
-        var member = await RequireRootAsync(context);
+        var member = host.Require();
         await member.Node.TransferLeadershipAsync(new MemberId(request.TargetID));
         return new MoveLeaderResponse();
     }
@@ -96,13 +95,13 @@ internal sealed class MaintenanceService(
         {
             // Any user may list the alarms, because `etcdctl endpoint health` does so.
             await callers.RequireUserAsync(member, context);
-            await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+            await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
             using var view = member.Node.Store.OpenView();
             return new AlarmResponse { Header = member.CompleteHeader(null), Alarms = { view.Alarms(request.Alarm) } };
         }
 
         await callers.RequireRootAsync(member, context);
-        var response = await ChangeAsync<AlarmResponse>(member, new Command { Alarm = request }, context);
+        var response = await proposer.ProposeAsync<AlarmResponse>(member, new Command { Alarm = request }, context);
         response.Header = member.CompleteHeader(response.Header);
         return response;
     }
@@ -113,7 +112,7 @@ internal sealed class MaintenanceService(
     /// </summary>
     public override async Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
     {
-        var member = await RequireRootAsync(context);
+        var member = host.Require();
 
         // A follower may not have applied a compaction that another member has acknowledged. Ignore a failure of the read barrier, because
         // defragmentation must also work without a quorum.
@@ -134,24 +133,23 @@ internal sealed class MaintenanceService(
 
     public override async Task<HashResponse> Hash(HashRequest request, ServerCallContext context)
     {
-        var member = await RequireRootAsync(context);
-        var hash = await HashAsync(member, 0, context);
+        var hash = await HashAsync(host.Require(), 0, context);
         return new HashResponse { Header = hash.Header, Hash = hash.Hash };
     }
 
-    public override async Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context) =>
-        await HashAsync(await RequireRootAsync(context), request.Revision, context);
+    public override Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context) =>
+        HashAsync(host.Require(), request.Revision, context);
 
     /// <summary>Sends this member's data in etcd's format. As in etcd, the call does not need a quorum.</summary>
     public override async Task Snapshot(
         SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
-        var member = await RequireRootAsync(context);
+        var member = host.Require();
         try
         {
             await exports.SendAsync(
                 member.Node.Store,
-                member.Pace.Begin(StorePace.GetPatience(CallDeadline.Of(context).Remaining), context.CancellationToken),
+                member.Pace.Begin(StorePace.GetPatience(Call.Of(context).Deadline.Remaining), context.CancellationToken),
                 (chunk, ended) =>
                 {
                     (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), options.EtcdVersion.Cluster);
@@ -172,7 +170,7 @@ internal sealed class MaintenanceService(
     /// </summary>
     public override async Task<DowngradeResponse> Downgrade(DowngradeRequest request, ServerCallContext context)
     {
-        var member = await RequireRootAsync(context);
+        var member = host.Require();
         if (request.Action is not (DowngradeRequest.Types.DowngradeAction.Validate or DowngradeRequest.Types.DowngradeAction.Enable
             or DowngradeRequest.Types.DowngradeAction.Cancel))
         {
@@ -188,36 +186,19 @@ internal sealed class MaintenanceService(
 
         var response = request.Action == DowngradeRequest.Types.DowngradeAction.Validate
             ? await ValidateAsync(member, context)
-            : await ChangeAsync<DowngradeResponse>(
+            : await proposer.ProposeAsync<DowngradeResponse>(
                 member, new Command { Downgrade = new DowngradeRequest { Action = request.Action, Version = target } }, context);
         response.Header = member.CompleteHeader(response.Header);
         response.Version = options.EtcdVersion.Cluster;
         return response;
     }
 
-    private async Task<TResponse> ChangeAsync<TResponse>(RunningMember member, Command command, ServerCallContext context)
-        where TResponse : class, IMessage
-    {
-        command.Session = SessionMetadata.Stamp(context.GetHttpContext());
-        command.Identity = await callers.AuthenticateAsync(member, context);
-        var result = await writes.ProposeAsync(member.Node, command, context.GetHttpContext());
-        RpcErrors.ThrowIfError(result.Error);
-        return (TResponse)result.Response!;
-    }
-
     private static async Task<DowngradeResponse> ValidateAsync(RunningMember member, ServerCallContext context)
     {
-        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+        await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
         using var view = member.Node.Store.OpenView();
         RpcErrors.ThrowIfError(view.Downgrade.Enabled ? StoreError.DowngradeInProgress : null);
         return new DowngradeResponse();
-    }
-
-    private async ValueTask<RunningMember> RequireRootAsync(ServerCallContext context)
-    {
-        var member = host.Require();
-        await callers.RequireRootAsync(member, context);
-        return member;
     }
 
     /// <summary>Formats an alarm as etcd does, including the trailing space. A member ID of 0 is omitted.</summary>
@@ -226,7 +207,7 @@ internal sealed class MaintenanceService(
 
     private static async Task<HashKVResponse> HashAsync(RunningMember member, long revision, ServerCallContext context)
     {
-        var result = await member.Hashing.HashKvAsync(revision, CallDeadline.Of(context).Remaining, context.CancellationToken);
+        var result = await member.Hashing.HashKvAsync(revision, Call.Of(context).Deadline.Remaining, context.CancellationToken);
         RpcErrors.ThrowIfError(result.Error);
         result.Response!.Header = member.CompleteHeader(result.Response.Header);
         return result.Response;

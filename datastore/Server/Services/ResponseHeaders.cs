@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
-using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Server.Lifecycle;
-using Raft.Server.Rpc;
 
 namespace Raft.Server.Services;
 
@@ -47,14 +45,5 @@ internal static class ResponseHeaders
         }
 
         return response;
-    }
-
-    /// <summary>Rejects the call if its client requires a leader and this member has none, or cannot keep up with it.</summary>
-    public static void CheckRequiredLeader(this RunningMember member, HttpContext context)
-    {
-        if (context.RequiresLeader() && !member.WorksWithLeader)
-        {
-            throw RpcErrors.Create(NodeError.NoLeader);
-        }
     }
 }

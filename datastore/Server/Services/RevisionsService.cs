@@ -4,6 +4,7 @@ using Grpc.Core;
 using Raft.Protocol.V1;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Rpc;
 
@@ -16,7 +17,7 @@ internal sealed class RevisionsService(MemberHost host, CallerAuthenticator call
     public override async Task<ListChangesResponse> ListChanges(ListChangesRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+        await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
         var identity = await callers.AuthenticateAsync(member, context);
         var result = await reads.RunAsync(context.GetHttpContext(), member.Node.Store, (store, observer) =>
         {
@@ -31,8 +32,6 @@ internal sealed class RevisionsService(MemberHost host, CallerAuthenticator call
     public override async Task<LocateResponse> Locate(LocateRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
-        await callers.RequireRootAsync(member, context);
         var response = await reads.RunAsync(context.GetHttpContext(), member.Node.Store, (store, observer) =>
         {
             using var view = store.OpenView();

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue;
 using Raft.KeyValue.Standby;
 using Raft.Node;
 using Raft.Protocol.V1;
-using Raft.Server.Admission;
-using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -14,35 +14,31 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Services;
 
 /// <summary>Implements raft.v1.Standby.</summary>
-internal sealed class StandbyService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, WriteGate writes, TimeProvider time) : Standby.StandbyBase
+internal sealed class StandbyService(MemberHost host, ServerOptions options, Proposer proposer, TimeProvider time) : Standby.StandbyBase
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
-    public override async Task<StandbyStatus> Status(StandbyStatusRequest request, ServerCallContext context) =>
-        (await ReadAsync(context)).DescribeStandby(time);
+    public override Task<StandbyStatus> Status(StandbyStatusRequest request, ServerCallContext context) =>
+        Task.FromResult(host.Require().DescribeStandby(time));
 
     public override async Task<StandbyStatus> Change(StandbyChange request, ServerCallContext context)
     {
         var member = host.Require();
-        await callers.RequireRootAsync(member, context);
         RpcErrors.ThrowIfError(request.ClusterId == member.Identity.ClusterId ? CheckKeySizes(request) : StandbyErrors.OtherCluster);
         if (request.HasForceAtRevision)
-            await RequireSilentSourceAsync(context);
+            await RequireSilentSourceAsync(member, context);
 
-        var command = new Command { Standby = request, Identity = await callers.AuthenticateAsync(member, context) };
-        RpcErrors.ThrowIfError((await writes.ProposeAsync(member.Node, command, context.GetHttpContext())).Error);
+        await proposer.ProposeAsync<IMessage>(member, new() { Standby = request }, context);
         if (request.HasFreeze)
             await WaitUntilRenewalsStopAsync(member, context.CancellationToken);
         return member.DescribeStandby(time);
     }
 
-    public override async Task<PasswordHashes> ReadPasswords(ReadPasswordsRequest request, ServerCallContext context)
+    public override Task<PasswordHashes> ReadPasswords(ReadPasswordsRequest request, ServerCallContext context)
     {
-        var auth = (await ReadAsync(context)).Node.Store.Auth;
-        return new() { Users = { auth.Users.Select(name => new PasswordHashes.Types.User { Name = name, Hash = HashOf(name) }) } };
-
-        Google.Protobuf.ByteString HashOf(string name) => auth.FindUser(name)!.PasswordHash;
+        var auth = host.Require().Node.Store.Auth;
+        var users = auth.Users.Select(name => new PasswordHashes.Types.User { Name = name, Hash = auth.FindUser(name)!.PasswordHash });
+        return Task.FromResult(new PasswordHashes { Users = { users } });
     }
 
     /// <summary>After the promotion, clients could not write such keys.</summary>
@@ -53,18 +49,11 @@ internal sealed class StandbyService(
             : null;
 
     /// <summary>The state machine lets a stalled standby pass, because released log entries must keep their results.</summary>
-    private async Task RequireSilentSourceAsync(ServerCallContext context)
+    private async Task RequireSilentSourceAsync(RunningMember member, ServerCallContext context)
     {
-        var status = (await ReadAsync(context)).DescribeStandby(time);
+        await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
+        var status = member.DescribeStandby(time);
         RpcErrors.ThrowIfError(status.State.HasSourceAt(status.NowUnixMs) ? StandbyErrors.SourceRuns : null);
-    }
-
-    private async Task<RunningMember> ReadAsync(ServerCallContext context)
-    {
-        var member = host.Require();
-        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
-        await callers.RequireRootAsync(member, context);
-        return member;
     }
 
     /// <summary>The leader renews leases without waiting for its store, so it can learn of the freeze later than this member.</summary>

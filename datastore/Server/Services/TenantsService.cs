@@ -5,6 +5,7 @@ using Raft.Protocol.V1;
 using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Rpc;
 
@@ -12,14 +13,14 @@ namespace Raft.Server.Services;
 
 /// <summary>Implements raft.v1.Tenants.</summary>
 internal sealed class TenantsService(
-    MemberHost host, CallerAuthenticator callers, ReadScheduler reads, ResponseBudget responses, LoadTable load, WriteGate writes,
+    MemberHost host, CallerAuthenticator callers, ReadScheduler reads, ResponseBudget responses, LoadTable load, Proposer proposer,
     CallerAccounts accounts)
     : Tenants.TenantsBase
 {
     public override async Task<UsageResponse> Usage(UsageRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
+        await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
         var identity = await callers.AuthenticateAsync(member, context);
         var result = await reads.RunAsync(context.GetHttpContext(), member.Node.Store, (store, observer) =>
         {
@@ -32,30 +33,22 @@ internal sealed class TenantsService(
         return result.Response;
     }
 
-    public override async Task<LoadResponse> Load(LoadRequest request, ServerCallContext context)
-    {
-        var member = host.Require();
-        await callers.RequireRootAsync(member, context);
-        return new() { Header = member.CompleteHeader(null), Rows = { load.Read() }, Holdings = { accounts.Read() } };
-    }
+    public override Task<LoadResponse> Load(LoadRequest request, ServerCallContext context) => Task.FromResult(
+        new LoadResponse { Header = host.Require().CompleteHeader(null), Rows = { load.Read() }, Holdings = { accounts.Read() } });
 
     public override async Task<SetQuotaResponse> SetQuota(SetQuotaRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await callers.RequireRootAsync(member, context);
         var quota = request.Quota ?? throw new RpcException(new(StatusCode.InvalidArgument, "raftserver: the request has no quota"));
-        var command = new Command { SetQuota = quota, Identity = await callers.AuthenticateAsync(member, context) };
-        RpcErrors.ThrowIfError((await writes.ProposeAsync(member.Node, command, context.GetHttpContext())).Error);
+        await proposer.ProposeAsync<SetQuotaResponse>(member, new() { SetQuota = quota }, context);
         return new() { Header = member.CompleteHeader(null) };
     }
 
-    public override async Task<ListQuotasResponse> ListQuotas(ListQuotasRequest request, ServerCallContext context)
+    public override Task<ListQuotasResponse> ListQuotas(ListQuotasRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        await member.Node.ReadBarrierAsync(CallDeadline.Of(context));
-        await callers.RequireRootAsync(member, context);
         using var view = member.Node.Store.OpenView();
         var header = new Protocol.Etcd.ResponseHeader { Revision = view.Revision };
-        return new() { Header = member.CompleteHeader(header), Quotas = { view.Quotas() } };
+        return Task.FromResult(new ListQuotasResponse { Header = member.CompleteHeader(header), Quotas = { view.Quotas() } });
     }
 }

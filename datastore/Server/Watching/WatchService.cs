@@ -6,6 +6,7 @@ using Raft.Protocol.Etcd;
 using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
@@ -30,7 +31,7 @@ internal sealed class WatchService(
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
-            using var accounting = new WatchAccounting(load, accounts, context.GetHttpContext());
+            using var accounting = new WatchAccounting(load, accounts, Call.Of(context).Caller);
             await using var session = new WatchSession(
                 member, options, requestStream, new WatchWriter(responseStream, context, scheduler, accounts), scheduler,
                 new WatchAccess(member, callers, scheduler, context.GetHttpContext()), accounting, metrics.WatchSends);

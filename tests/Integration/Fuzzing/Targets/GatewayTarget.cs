@@ -6,12 +6,10 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
+using Raft.Server.Budgets;
 using Raft.Server.Gateway;
-using Raft.Server.Metrics;
 
 namespace Raft.Fuzzing.Tests.Targets;
 
@@ -30,9 +28,6 @@ internal sealed class GatewayTarget : IFuzzTarget
     ];
 
     private static readonly Endpoint Echo = new(EchoAsync, EndpointMetadataCollection.Empty, "echo");
-
-    private static readonly IServiceProvider Services =
-        new ServiceCollection().AddSingleton(new GrpcMetrics(new DefaultEndpointDataSource())).BuildServiceProvider();
 
     public string Name => "gateway";
 
@@ -95,7 +90,7 @@ internal sealed class GatewayTarget : IFuzzTarget
             throw new FuzzFindingException("the JSON differs from that of the protobuf formatter");
         if (!new JsonRequest(new(json), type).ToMessage(type).Equals(message))
             throw new FuzzFindingException("a message is different after formatting and parsing it");
-        await using var call = new LocalCall(new DefaultHttpContext { RequestServices = Services }, Echo, "/echo");
+        await using var call = new LocalCall(new DefaultHttpContext(), Echo, "/echo");
         await call.SendAsync(message);
         call.EndSending();
         if (await call.NextAsync(type.Parser) is not { } got || !got.Equals(message) || await call.NextAsync(type.Parser) is not null)

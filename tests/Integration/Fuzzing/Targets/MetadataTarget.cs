@@ -15,10 +15,10 @@ internal sealed class MetadataTarget : IFuzzTarget
 {
     private const int LinesMax = 100;
 
-    private static readonly string[] Methods =
+    private static readonly MethodPolicy[] Methods =
     [
-        "/etcdserverpb.KV/Put", "/etcdserverpb.KV/Range", "/etcdserverpb.Cluster/MemberAdd",
-        "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
+        MethodTable.Get("etcdserverpb.KV", "Put"), MethodTable.Get("etcdserverpb.KV", "Range"),
+        MethodTable.Get("etcdserverpb.Cluster", "MemberAdd"), MethodTable.Get("grpc.reflection.v1.ServerReflection", "ServerReflectionInfo"),
     ];
 
     public string Name => "metadata";
@@ -38,7 +38,7 @@ internal sealed class MetadataTarget : IFuzzTarget
 
     public string Run(byte[] input)
     {
-        var call = new DefaultHttpContext { Request = { Path = Methods[input.Length > 0 ? input[0] % Methods.Length : 0] } };
+        var (call, method) = (new DefaultHttpContext(), Methods[input.Length > 0 ? input[0] % Methods.Length : 0]);
         var headers = call.Request.Headers;
         foreach (var line in Encoding.Latin1.GetString(input.AsSpan(Math.Min(1, input.Length))).Split('\n', LinesMax))
         {
@@ -48,8 +48,7 @@ internal sealed class MetadataTarget : IFuzzTarget
 
         try
         {
-            SessionMetadata.Check(call);
-            if (SessionMetadata.Stamp(call) is not { } stamp)
+            if (SessionMetadata.Read(call, method) is not { } stamp)
                 return "accepted (no session)";
             return stamp.Session > 0 && stamp.Sequence > stamp.Acknowledged && TrimZeros(headers["raft-session"]) == $"{stamp.Session}"
                 ? "accepted"

@@ -8,6 +8,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
+using Raft.Server.Budgets;
 using Raft.Server.Gateway;
 
 namespace Raft.Server.Tests.Admission;

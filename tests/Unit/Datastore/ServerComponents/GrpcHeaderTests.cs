@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Raft.Server.Admission;
+using Raft.Server.Calls;
 using Raft.Server.Rpc;
 
 namespace Raft.ServerComponents.Tests;
@@ -29,7 +30,7 @@ public sealed class GrpcHeaderTests
         var turns = new WeightedTurns(capacity: 1);
         var previous = turns.TryTake(cost: 1)!.Value;
 
-        var waiting = CallDeadline.Of(context).WaitAsync(ended => turns.TakeAsync("late", cost: 1, ended)).AsTask();
+        var waiting = Call.Of(context).Deadline.WaitAsync(ended => turns.TakeAsync("late", cost: 1, ended)).AsTask();
 
         var error = await Assert.ThrowsAsync<RpcException>(
             () => waiting.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken));
@@ -42,10 +43,10 @@ public sealed class GrpcHeaderTests
     public async Task A_later_wait_does_not_get_the_timeout_again()
     {
         var context = new DefaultHttpContext { Request = { Headers = { GrpcTimeout = "20m" } } };
-        Assert.NotNull(CallDeadline.Of(context).Timeout);
+        Assert.NotNull(Call.Of(context).Deadline.Timeout);
 
-        await Until.TrueAsync("the deadline passes", () => CallDeadline.Of(context).HasLeft);
+        await Until.TrueAsync("the deadline passes", () => Call.Of(context).Deadline.HasLeft);
 
-        Assert.InRange(CallDeadline.Of(context).Remaining!.Value, TimeSpan.MinValue, TimeSpan.Zero);
+        Assert.InRange(Call.Of(context).Deadline.Remaining!.Value, TimeSpan.MinValue, TimeSpan.Zero);
     }
 }

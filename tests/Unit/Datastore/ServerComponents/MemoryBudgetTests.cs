@@ -2,7 +2,7 @@
 
 using System.Net;
 using Microsoft.Extensions.Time.Testing;
-using Raft.Server.Admission;
+using Raft.Server.Budgets;
 
 namespace Raft.ServerComponents.Tests;
 

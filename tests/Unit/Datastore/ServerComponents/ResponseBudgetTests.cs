@@ -5,6 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Tests;
 using Raft.Server.Admission;
+using Raft.Server.Budgets;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -4,8 +4,10 @@ using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
+using Raft.Server.Calls;
+using Raft.Server.Rpc;
 
-namespace Raft.Server.Rpc;
+namespace Raft.Server.Dispatch;
 
 /// <summary>
 /// Serves the common form of a unary call: a single uncompressed message that has been fully received. All other requests pass through to
@@ -16,7 +18,8 @@ namespace Raft.Server.Rpc;
 /// </param>
 /// <param name="bytesMax">The maximum size of a request, in bytes.</param>
 internal sealed class UnaryFastPath<TRequest, TResponse>(
-    MessageParser<TRequest> parser, Func<TRequest, HttpContext, Task<TResponse>> handler, int bytesMax, TimeProvider time) : IMiddleware
+    MessageParser<TRequest> parser, MethodGuard guard, Func<TRequest, HttpContext, Task<TResponse>> handler, int bytesMax,
+    TimeProvider time) : IMiddleware
     where TRequest : class, IMessage<TRequest>
     where TResponse : class
 {
@@ -30,7 +33,8 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
     {
         var headers = context.Request.Headers;
         var body = context.Request.BodyReader;
-        var deadline = headers.GrpcTimeout.Count == 0 ? null : CallDeadline.Of(context);
+        var call = Call.Of(context);
+        var deadline = headers.GrpcTimeout.Count == 0 ? null : call.Deadline;
         if (!HttpProtocol.IsHttp2(context.Request.Protocol) || headers.ContentType is not [EarlyRejection.ContentType]
             || deadline is { Timeout: null } || !body.TryRead(out var read))
         {
@@ -45,7 +49,7 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
         }
 
         body.AdvanceTo(buffer.End);
-        return ServeAsync(context, request, deadline);
+        return ServeAsync(call, context, request, deadline);
     }
 
     private TRequest? Parse(in ReadOnlySequence<byte> frame)
@@ -60,18 +64,19 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
         }
     }
 
-    private async Task ServeAsync(HttpContext context, TRequest request, CallDeadline? deadline)
+    private async Task ServeAsync(Call call, HttpContext context, TRequest request, CallDeadline? deadline)
     {
-        var call = handler(request, context);
-        if (deadline is not null && !await CompletesInTimeAsync(call, deadline))
-        {
-            await ExpireAsync(context, call);
-            return;
-        }
-
         try
         {
-            var result = await call;
+            guard.Check(call, context, request);
+            var serving = handler(request, context);
+            if (deadline is not null && !await CompletesInTimeAsync(serving, deadline))
+            {
+                await ExpireAsync(context, serving);
+                return;
+            }
+
+            var result = await serving;
             if (result is ResponseInParts parts)
             {
                 await parts.SendAsync();

@@ -3,10 +3,11 @@
 using Grpc.Core;
 using Raft.Node;
 using Raft.Node.Ports;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Rpc;
 
-namespace Raft.Server.Services;
+namespace Raft.Server.Dispatch;
 
 /// <summary>Converts exceptions thrown by a call to gRPC statuses, and logs those that indicate a bug.</summary>
 internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> logger)
@@ -19,27 +20,8 @@ internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> lo
     public RpcException Convert(Exception error, HttpContext context) =>
         Convert(error, context, context.Request.Path.Value!, isCanceled: false);
 
-    /// <summary>Awaits a call and converts any exception to a gRPC error. Does not allocate if the call has already succeeded.</summary>
-    public Task<T> ConvertAsync<T>(Task<T> call, ServerCallContext context)
-    {
-        return call.IsCompletedSuccessfully ? call : AwaitAsync();
-
-        async Task<T> AwaitAsync()
-        {
-            try
-            {
-                return await call;
-            }
-            catch (Exception error) when (error is not RpcException)
-            {
-                throw Convert(error, context);
-            }
-        }
-    }
-
     /// <summary>At a deadline, gRPC completes the response before it cancels the call, so a write in between fails in odd ways.</summary>
-    private static bool HasLeft(HttpContext context) =>
-        context.RequestAborted.IsCancellationRequested || context.Features.Get<CallDeadline>() is { HasLeft: true };
+    private static bool HasLeft(HttpContext context) => context.RequestAborted.IsCancellationRequested || Call.Of(context).Deadline.HasLeft;
 
     private RpcException Convert(Exception error, HttpContext context, string method, bool isCanceled)
     {

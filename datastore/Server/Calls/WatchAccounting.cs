@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
+using Raft.Server.Accounting;
 using Raft.Serving.Watching;
 
-namespace Raft.Server.Accounting;
+namespace Raft.Server.Calls;
 
 /// <summary>
 /// Enters the watches of a stream and their events into the <see cref="LoadTable"/> and the <see cref="CallerAccounts"/> while the stream
 /// is open.
 /// </summary>
-internal sealed class WatchAccounting(LoadTable load, CallerAccounts accounts, HttpContext context) : IDisposable
+internal sealed class WatchAccounting(LoadTable load, CallerAccounts accounts, Caller caller) : IDisposable
 {
-    private readonly Holder? _holder = ConnectionAccount.FindHolder(context);
-    private readonly CallRecord _record = CallRecord.Of(context);
+    private readonly Holder? _holder = caller.Holder;
 
     /// <summary>Each request to create a watch gets one response, in order.</summary>
     private readonly Queue<LoadKey> _requested = [];
@@ -28,7 +28,7 @@ internal sealed class WatchAccounting(LoadTable load, CallerAccounts accounts, H
         _holder?.Add(Resource.Watches, 1);
 
         // The watches of a stream usually have the same row, and then share its memory.
-        var row = LoadKey.Of(CallRecord.ClientOf(context, _record), "Watch", key);
+        var row = LoadKey.Of(caller.Name, "Watch", key);
         lock (_requested)
         {
             _requested.Enqueue(_last = row == _last ? _last : row);

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-namespace Raft.Server.Admission;
+namespace Raft.Server.Budgets;
 
 /// <summary>
-/// The memory reserved for a call's response, stored as an <see cref="HttpContext"/> feature. It is created on demand, so gRPC calls with
-/// small responses do not have this feature. Not thread-safe.
+/// The memory reserved for a call's response. It is created on demand, so gRPC calls with small responses have none. Not thread-safe.
 /// </summary>
 /// <param name="forShort">The call's share of the budget for short responses.</param>
 /// <param name="main">Its share of the main budget.</param>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-namespace Raft.Server.Admission;
+namespace Raft.Server.Budgets;
 
 /// <summary>
 /// The messages that hold reserved memory until their clients read them. A client may pause for as long as it likes, unless

@@ -3,7 +3,7 @@
 using System.Net;
 using Raft.Server.Accounting;
 
-namespace Raft.Server.Admission;
+namespace Raft.Server.Budgets;
 
 /// <summary>The memory that one call has reserved from a <see cref="MemoryBudget"/>. Not thread-safe.</summary>
 /// <param name="holder">The caller, if the memory is that of a response.</param>

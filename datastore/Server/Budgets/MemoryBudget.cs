@@ -3,7 +3,7 @@
 using System.Net;
 using Raft.Server.Accounting;
 
-namespace Raft.Server.Admission;
+namespace Raft.Server.Budgets;
 
 /// <summary>
 /// A memory budget shared by all calls. A client, identified by its IP address, can reserve at most three quarters of the budget, so that

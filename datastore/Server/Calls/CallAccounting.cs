@@ -2,11 +2,13 @@
 
 using Grpc.Core;
 using Raft.Protocol;
+using Raft.Server.Accounting;
 using Raft.Server.Options;
+using Raft.Server.Rpc;
 
-namespace Raft.Server.Accounting;
+namespace Raft.Server.Calls;
 
-/// <summary>The one place at which each completed call enters the <see cref="LoadTable"/>, and if it was slow, the log.</summary>
+/// <summary>Enters each completed client call into the <see cref="LoadTable"/>, and if it was slow, into the log.</summary>
 internal sealed class CallAccounting(LoadTable load, ServerOptions options, TimeProvider time, ILogger<CallAccounting> logger)
 {
     private const int LoggedKeyBytesMax = 256;
@@ -18,17 +20,16 @@ internal sealed class CallAccounting(LoadTable load, ServerOptions options, Time
     private int _omitted;
 
     /// <param name="responseBytes">The size of a unary response.</param>
-    public void Complete(HttpContext context, IMethod method, TimeSpan duration, long responseBytes)
+    public void Complete(Call call, MethodType type, TimeSpan duration, long responseBytes)
     {
         // The duration of a stream, a lock or a campaign depends on clients, so it does not measure load.
-        var isTimed = method is { Type: MethodType.Unary, Name: not ("Lock" or "Campaign") } or { Name: "RangeStream" };
-        var record = context.Features.Get<CallRecord>();
-        var (client, key) = (CallRecord.ClientOf(context, record), record?.Key ?? Google.Protobuf.ByteString.Empty);
-        load.Add(LoadKey.Of(client, method.Name, key), requests: 1, (record?.Bytes ?? 0) + responseBytes, isTimed ? duration : default);
+        var isTimed = type is MethodType.Unary or MethodType.ServerStreaming && !call.Policy.Has(MethodTraits.Lasting);
+        var (method, client, key) = (call.Policy, call.Caller.Name, call.Key);
+        load.Add(LoadKey.Of(client, method.Name, key), requests: 1, call.Bytes + responseBytes, isTimed ? duration : default);
 
-        record?.Enter(CallPhase.Other);
-        var (queued, consensus, reading) = record is null ? default : (record.Queued, record.Consensus, record.Reading);
-        if (isTimed && method.Type == MethodType.Unary
+        var (queued, consensus) = (call.Phases[CallPhase.Queued].Time, call.Phases[CallPhase.Consensus].Time);
+        var reading = call.Phases[CallPhase.Reading].Time;
+        if (isTimed && type == MethodType.Unary
             && (Exceeds(duration, options.SlowRequest) || Exceeds(consensus + reading, options.SlowApply)) && TakeLogTurn() is { } omitted)
         {
             logger.SlowRequest(

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Raft.Server.Accounting;
+
+/// <summary>Who makes a call, for all limits and reports.</summary>
+internal sealed class Caller(IFeatureCollection features)
+{
+    private readonly IHttpConnectionFeature? _connection = features.Get<IHttpConnectionFeature>();
+    private readonly ConnectionAccount? _account = features.Get<ConnectionAccount>();
+
+    /// <summary>Null until a token or a certificate has identified the caller.</summary>
+    public string? User { get; set; }
+
+    /// <summary>Null for a Unix socket. Logins take turns by address, because they have no user yet.</summary>
+    public IPAddress? Address => _connection?.RemoteIpAddress;
+
+    /// <summary>The account of the call: its user's, or else its connection's. Null without a client connection.</summary>
+    public Holder? Holder
+    {
+        get => field ?? _account?.Owner;
+        set;
+    }
+
+    /// <summary>The key under which the caller takes turns with others: its user, or else its connection.</summary>
+    public string Key => User ?? _connection?.ConnectionId ?? "";
+
+    /// <summary>The name under which the caller is reported: its user, or else its address.</summary>
+    public string Name => User ?? Host;
+
+    /// <summary>The address as text.</summary>
+    public string Host => _account?.Owner.Address ?? NameOf(Address);
+
+    /// <param name="address">Null for a Unix socket.</param>
+    public static string NameOf(IPAddress? address) =>
+        address is null ? "local" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
+}

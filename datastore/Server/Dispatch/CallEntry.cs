@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Core;
+using Raft.Server.Admission;
+using Raft.Server.Authentication;
+using Raft.Server.Calls;
+using Raft.Server.Lifecycle;
+using Raft.Server.Metrics;
+using Raft.Server.Rpc;
+
+namespace Raft.Server.Dispatch;
+
+/// <summary>Admits each call before its request is decoded, and reports its end.</summary>
+internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limiter, CallReports reports)
+{
+    /// <summary>Returns the reason for refusing a call, or null. Dispose the place when an admitted call completes.</summary>
+    public Status? Admit(Call call, HttpContext context, out CallLimiter.Place place)
+    {
+        place = default;
+        if (call.Policy.Access == Access.Peer)
+            return null;
+        if (!gate.Admits(host.Running?.Node.Store.Auth, call.IsJson ? null : context))
+            return AuthGate.Closed;
+
+        // A retry after a timeout can have a timeout of zero. gRPC for ASP.NET Core would run it without any deadline.
+        if (!call.IsJson && context.Request.Headers.GrpcTimeout.Count > 0 && call.Deadline.Timeout == TimeSpan.Zero)
+            return CallDeadline.Exceeded;
+        return limiter.TryStart(call, context, out place) ? null : AdmissionErrors.TooManyCalls;
+    }
+
+    /// <summary>Middleware for gRPC. It is not async, which avoids an allocation for the many reads that complete synchronously.</summary>
+    public Task ServeAsync(HttpContext context, RequestDelegate next, MethodPolicy policy, MethodMetrics? metrics)
+    {
+        var call = Call.Begin(context, policy);
+        metrics?.Start(context);
+        var serving = Task.CompletedTask;
+        if (Admit(call, context, out var place) is { } refusal)
+        {
+            EarlyRejection.Respond(context, refusal);
+        }
+        else
+        {
+            try
+            {
+                serving = next(context);
+            }
+            catch (Exception error)
+            {
+                serving = Task.FromException(error);
+            }
+        }
+
+        if (!serving.IsCompletedSuccessfully || ResponseBudget.HasLargeUnsentResponse(context))
+            return AwaitEndAsync(serving, call, context, metrics, place);
+
+        using (place)
+            End(call, context, metrics);
+        return serving;
+    }
+
+    private async Task AwaitEndAsync(Task serving, Call call, HttpContext context, MethodMetrics? metrics, CallLimiter.Place place)
+    {
+        using (place)
+        {
+            try
+            {
+                await serving;
+            }
+            finally
+            {
+                End(call, context, metrics);
+            }
+
+            // gRPC buffers the response without flushing it. Flush here, so that the call counts towards the limit and keeps its memory
+            // reservation until the response has been sent.
+            if (ResponseBudget.HasLargeUnsentResponse(context))
+            {
+                var body = context.Response.BodyWriter;
+                var bytes = body.UnflushedBytes;
+                await ResponseBudget.AwaitResponseAsync(body.FlushAsync().AsTask(), context, bytes);
+            }
+        }
+    }
+
+    private void End(Call call, HttpContext context, MethodMetrics? metrics)
+    {
+        MalformedRequests.CorrectStatus(context);
+        reports.End(call, context, metrics);
+    }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Grpc.Core;
+using Raft.Node;
+using Raft.Protocol.Etcd;
+using Raft.Server.Authentication;
+using Raft.Server.Calls;
+using Raft.Server.Lifecycle;
+using Raft.Server.Rpc;
+
+namespace Raft.Server.Dispatch;
+
+/// <summary>Applies a method's policy to a decoded call, runs its service, and converts exceptions to gRPC statuses.</summary>
+internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, ErrorConverter errors)
+{
+    /// <summary>Checks the session, the learner and the leader, in this order.</summary>
+    /// <param name="request">Null if the method takes a stream of requests.</param>
+    /// <exception cref="RpcException">This member must not serve the call.</exception>
+    public void Check(Call call, HttpContext context, IMessage? request)
+    {
+        var policy = call.Policy;
+        call.Session = SessionMetadata.Read(context, policy);
+        if (host.Running is not { } member)
+            return;
+
+        if (member.Node.Status.IsLearner && !policy.Has(MethodTraits.OnLearner)
+            && !(policy.Has(MethodTraits.SerializableOnLearner) && request is RangeRequest { Serializable: true }))
+        {
+            throw RpcErrors.NotForLearner(context);
+        }
+
+        if (context.RequiresLeader() && !member.WorksWithLeader)
+            throw RpcErrors.Create(NodeError.NoLeader);
+    }
+
+    /// <summary>Enforces the method's <see cref="Access"/>. A service calls this if other checks must come first.</summary>
+    /// <exception cref="RpcException">The caller must not use the method.</exception>
+    public async ValueTask AuthorizeAsync(ServerCallContext context)
+    {
+        var call = Call.Of(context);
+        if (call.Policy.Access is not (Access.User or Access.Root))
+            return;
+
+        var member = host.Require();
+        if (call.Policy.Check == AccessCheck.AfterBarrier)
+            await member.Node.ReadBarrierAsync(call.Deadline);
+        await (call.Policy.Access == Access.Root ? callers.RequireRootAsync(member, context) : callers.RequireUserAsync(member, context));
+    }
+
+    /// <summary>Serves a call with one response. It is not generic, so that all methods share its state machine.</summary>
+    public async Task<object> RespondAsync(ServerCallContext context, IMessage? request, Func<Task> serve, Func<Task, object> getResponse)
+    {
+        try
+        {
+            await AdmitAsync(context, request);
+            var serving = serve();
+            await serving;
+            return getResponse(serving);
+        }
+        catch (Exception error) when (error is not RpcException)
+        {
+            throw errors.Convert(error, context);
+        }
+    }
+
+    /// <summary>Serves a call with a stream of responses.</summary>
+    public async Task StreamAsync(ServerCallContext context, IMessage? request, Func<Task> serve)
+    {
+        try
+        {
+            await AdmitAsync(context, request);
+            await serve();
+        }
+        catch (Exception error) when (error is not RpcException)
+        {
+            throw errors.Convert(error, context);
+        }
+    }
+
+    private ValueTask AdmitAsync(ServerCallContext context, IMessage? request)
+    {
+        var call = Call.Of(context);
+        Check(call, context.GetHttpContext(), request);
+        return call.Policy.Check == AccessCheck.Later ? default : AuthorizeAsync(context);
+    }
+}

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Grpc.Core;
+using Raft.Protocol.V1;
+using Raft.Server.Admission;
+using Raft.Server.Authentication;
+using Raft.Server.Lifecycle;
+using Raft.Server.Rpc;
+
+namespace Raft.Server.Services;
+
+/// <summary>Proposes commands on behalf of callers. The state machine checks their permissions.</summary>
+internal sealed class Proposer(CallerAuthenticator callers, WriteGate writes)
+{
+    /// <summary>Returns the state machine's response. Its header has only the revision.</summary>
+    /// <exception cref="RpcException">The command was rejected.</exception>
+    public async Task<TResponse> ProposeAsync<TResponse>(RunningMember member, Command command, ServerCallContext context)
+        where TResponse : class, IMessage
+    {
+        command.Identity = await callers.AuthenticateAsync(member, context);
+        var result = await writes.ProposeAsync(member.Node, command, context.GetHttpContext());
+        RpcErrors.ThrowIfError(result.Error);
+        return (TResponse)result.Response!;
+    }
+}
