@@ -22,7 +22,7 @@ internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IH
     public Reservation CreateReservation(HttpContext context)
     {
         var call = Call.Of(context);
-        return call.RequestMemory = _budget.CreateReservation(call.Caller.Address);
+        return call.RequestMemory = _budget.CreateReservation(call.Caller);
     }
 
     /// <summary>Creates a reader that reserves memory as the body arrives.</summary>

@@ -156,7 +156,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     private static bool IsSmall(HttpContext context, long bytes) => bytes < SmallBytes || bytes * GetCopies(context) < LargeBytes;
 
     private static Reservation Open(MemoryBudget budget, HttpContext context) =>
-        budget.CreateReservation(Call.Of(context).Caller.Address, Call.Of(context).Caller.Holder);
+        budget.CreateReservation(Call.Of(context).Caller, Call.Of(context).Caller.Holder);
 
     private async ValueTask ReserveLargeAsync(HttpContext context, long bytes, bool isWrite)
     {

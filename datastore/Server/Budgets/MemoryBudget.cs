@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Net;
 using Raft.Server.Accounting;
 
 namespace Raft.Server.Budgets;
 
 /// <summary>
-/// A memory budget shared by all calls. A client, identified by its IP address, can reserve at most three quarters of the budget, so that
-/// it cannot starve other clients. Each client's waiting calls form a queue, and the queues take turns.
+/// A memory budget shared by all calls. A client, identified by <see cref="Caller.Share"/>, can reserve at most three quarters of the
+/// budget, so that it cannot starve other clients. Each client's waiting calls form a queue, and the queues take turns.
 /// </summary>
 internal sealed class MemoryBudget(long bytesMax)
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<IPAddress, long> _clientBytes = [];
-    private readonly Dictionary<IPAddress, LinkedListNode<LinkedList<Waiter>>> _queues = [];
+    private readonly Dictionary<MemoryShare, long> _clientBytes = [];
+    private readonly Dictionary<MemoryShare, LinkedListNode<LinkedList<Waiter>>> _queues = [];
 
     /// <summary>The queues in the order of their turns. None is empty.</summary>
     private readonly LinkedList<LinkedList<Waiter>> _turns = [];
@@ -37,12 +36,12 @@ internal sealed class MemoryBudget(long bytesMax)
     public PendingSends Sends { get; } = new();
 
     /// <summary>Creates an empty reservation for a call.</summary>
-    public Reservation CreateReservation(IPAddress? client, Holder? holder = null) => new(this, client ?? IPAddress.None, holder);
+    public Reservation CreateReservation(Caller caller, Holder? holder = null) => new(this, caller, holder);
 
     /// <param name="client">The client that made the call.</param>
     /// <param name="callBytes">The memory that the call has already reserved. Such a call has had its turn, and may grow.</param>
     /// <param name="bytes">The additional memory, in bytes.</param>
-    internal bool TryReserve(IPAddress client, long callBytes, long bytes)
+    internal bool TryReserve(MemoryShare client, long callBytes, long bytes)
     {
         lock (_lock)
         {
@@ -52,7 +51,7 @@ internal sealed class MemoryBudget(long bytesMax)
     }
 
     /// <summary>Succeeds only if no call waits, and a quarter of the budget stays free.</summary>
-    internal bool TryReserveSpare(IPAddress client, long bytes)
+    internal bool TryReserveSpare(MemoryShare client, long bytes)
     {
         lock (_lock)
         {
@@ -62,7 +61,7 @@ internal sealed class MemoryBudget(long bytesMax)
 
     /// <summary>Adds a call to its client's queue. The waiter's task completes when the memory has been reserved.</summary>
     /// <inheritdoc cref="TryReserve" path="/param"/>
-    internal Waiter Enqueue(IPAddress client, long callBytes, long bytes)
+    internal Waiter Enqueue(MemoryShare client, long callBytes, long bytes)
     {
         lock (_lock)
         {
@@ -94,7 +93,7 @@ internal sealed class MemoryBudget(long bytesMax)
         }
     }
 
-    internal void Release(IPAddress client, long bytes)
+    internal void Release(MemoryShare client, long bytes)
     {
         lock (_lock)
         {
@@ -105,12 +104,12 @@ internal sealed class MemoryBudget(long bytesMax)
     }
 
     // A call may exceed a limit if no other call counts towards that limit. Otherwise, an oversized call could never succeed.
-    private bool FitsClient(IPAddress client, long callBytes, long bytes) =>
+    private bool FitsClient(MemoryShare client, long callBytes, long bytes) =>
         _clientBytes.GetValueOrDefault(client) is var clientBytes && (clientBytes + bytes <= ClientBytesMax || clientBytes == callBytes);
 
     private bool FitsBudget(long callBytes, long bytes) => _reservedBytes + bytes <= bytesMax || _reservedBytes == callBytes;
 
-    private bool Add(IPAddress client, long bytes)
+    private bool Add(MemoryShare client, long bytes)
     {
         _reservedBytes += bytes;
         if ((_clientBytes[client] = _clientBytes.GetValueOrDefault(client) + bytes) == 0)
@@ -167,10 +166,10 @@ internal sealed class MemoryBudget(long bytesMax)
         }
     }
 
-    internal sealed class Waiter(IPAddress client, long callBytes, long bytes)
+    internal sealed class Waiter(MemoryShare client, long callBytes, long bytes)
         : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        public IPAddress Client => client;
+        public MemoryShare Client => client;
 
         public long CallBytes => callBytes;
 

@@ -1,25 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Net;
 using Raft.Server.Accounting;
 
 namespace Raft.Server.Budgets;
 
 /// <summary>The memory that one call has reserved from a <see cref="MemoryBudget"/>. Not thread-safe.</summary>
-/// <param name="holder">The caller, if the memory is that of a response.</param>
-internal sealed class Reservation(MemoryBudget budget, IPAddress client, Holder? holder) : IDisposable
+/// <param name="holder">The caller's account, if the memory is that of a response.</param>
+internal sealed class Reservation(MemoryBudget budget, Caller caller, Holder? holder) : IDisposable
 {
     /// <summary>How often a waiting call looks for clients that have stopped reading. A call that gets its turn sooner ends none.</summary>
     public static readonly TimeSpan StallCheckInterval = TimeSpan.FromMilliseconds(500);
 
+    private MemoryShare _client;
+
     /// <summary>The reserved memory in bytes.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The user may become known after the reservation is created. Memory returns to the share that it came from.</summary>
+    private MemoryShare Client => Bytes == 0 ? _client = caller.Share : _client;
+
     /// <summary>Reserves more memory if that needs no wait. Always succeeds if no other call holds a reservation.</summary>
-    public bool TryReserve(long bytes) => bytes <= 0 || (budget.TryReserve(client, Bytes, bytes) && Add(bytes));
+    public bool TryReserve(long bytes) => bytes <= 0 || (budget.TryReserve(Client, Bytes, bytes) && Add(bytes));
 
     /// <summary>Reserves more memory for something that the call can do without, if no other call is likely to miss it.</summary>
-    public bool TryReserveSpare(long bytes) => bytes <= 0 || (budget.TryReserveSpare(client, bytes) && Add(bytes));
+    public bool TryReserveSpare(long bytes) => bytes <= 0 || (budget.TryReserveSpare(Client, bytes) && Add(bytes));
 
     /// <summary>Reserves more memory when it is the call's turn. Returns false on timeout.</summary>
     /// <param name="isTimeoutPerMove">Whether the timeout starts again whenever the queue moves.</param>
@@ -33,7 +37,7 @@ internal sealed class Reservation(MemoryBudget budget, IPAddress client, Holder?
         }
 
         var (started, releases) = (time.GetTimestamp(), budget.Releases);
-        var waiter = budget.Enqueue(client, Bytes, bytes);
+        var waiter = budget.Enqueue(Client, Bytes, bytes);
         while (!waiter.Task.IsCompleted && !cancellation.IsCancellationRequested && time.GetElapsedTime(started) < timeout)
         {
             await waiter.Task.WaitAsync(StallCheckInterval, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -68,7 +72,7 @@ internal sealed class Reservation(MemoryBudget budget, IPAddress client, Holder?
         {
             Bytes -= bytes;
             holder?.Add(Resource.ResponseBytes, -bytes);
-            budget.Release(client, bytes);
+            budget.Release(_client, bytes);
         }
     }
 

@@ -6,6 +6,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
 using Raft.Server.Budgets;
@@ -66,7 +67,7 @@ internal sealed class GatewayTarget : IFuzzTarget
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
         var half = body.Length / 2;
         await pipe.Writer.WriteAsync(body.AsMemory(0, half));
-        using var room = new MemoryBudget(BytesMax).CreateReservation(null);
+        using var room = new MemoryBudget(BytesMax).CreateReservation(new(new FeatureCollection()));
         using var arriving = new RequestBodyReader(pipe.Reader, room, TimeProvider.System);
         await using var values = GatewayJson.ReadValuesAsync(arriving, type, BytesMax).GetAsyncEnumerator();
         var next = values.MoveNextAsync();

@@ -2,9 +2,9 @@
 
 using System.Buffers;
 using System.IO.Pipelines;
-using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
@@ -25,7 +25,7 @@ public sealed class RequestBodyTests
     public async Task Rejects_an_incomplete_body_after_a_timeout()
     {
         var (time, budget, pipe) = (new FakeTimeProvider(), new MemoryBudget(1 << 20), new Pipe());
-        using (var reservation = budget.CreateReservation(IPAddress.Loopback))
+        using (var reservation = budget.CreateReservation(new(new FeatureCollection())))
         using (var body = new RequestBodyReader(pipe.Reader, reservation, time))
         {
             await pipe.Writer.WriteAsync(new byte[8 * 1024], Stop);
@@ -46,7 +46,7 @@ public sealed class RequestBodyTests
     public async Task Accepts_a_body_that_arrives_slowly()
     {
         var (time, pipe) = (new FakeTimeProvider(), new Pipe(new PipeOptions(pauseWriterThreshold: 0)));
-        using var reservation = new MemoryBudget(1 << 20).CreateReservation(IPAddress.Loopback);
+        using var reservation = new MemoryBudget(1 << 20).CreateReservation(new(new FeatureCollection()));
         using var body = new RequestBodyReader(pipe.Reader, reservation, time);
         for (var part = 1; part <= 20; part++)
         {
@@ -62,7 +62,7 @@ public sealed class RequestBodyTests
     public async Task A_stream_reserves_memory_only_for_unconsumed_bytes()
     {
         var (time, budget, pipe) = (new FakeTimeProvider(), new MemoryBudget(1 << 20), new Pipe());
-        using var reservation = budget.CreateReservation(IPAddress.Loopback);
+        using var reservation = budget.CreateReservation(new(new FeatureCollection()));
         using var body = new RequestBodyReader(pipe.Reader, reservation, time, isStream: true);
         await pipe.Writer.WriteAsync(new byte[16 * 1024], Stop);
         Assert.True(await body.TryReadAsync());
@@ -81,7 +81,7 @@ public sealed class RequestBodyTests
     {
         var text = $$$"""{"compare":[{{{string.Join(',', Enumerable.Repeat("""{"key":"YQ=="}""", 1000))}}}]}""";
         var reader = new PartReader(text, bytesEach: 15);
-        using var reservation = new MemoryBudget(1 << 20).CreateReservation(null);
+        using var reservation = new MemoryBudget(1 << 20).CreateReservation(new(new FeatureCollection()));
         using var body = new RequestBodyReader(reader, reservation, TimeProvider.System);
         var values = 0;
         await foreach (var value in GatewayJson.ReadValuesAsync(body, Protocol.Etcd.TxnRequest.Descriptor, 1 << 20))

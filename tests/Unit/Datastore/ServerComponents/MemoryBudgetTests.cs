@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
+using Raft.Server.Accounting;
 using Raft.Server.Budgets;
 
 namespace Raft.ServerComponents.Tests;
@@ -9,8 +11,8 @@ namespace Raft.ServerComponents.Tests;
 /// <summary>Tests how calls reserve memory, using a budget of 1,000 bytes.</summary>
 public sealed class MemoryBudgetTests
 {
-    private static readonly IPAddress One = IPAddress.Parse("10.0.0.1");
-    private static readonly IPAddress Other = IPAddress.Parse("10.0.0.2");
+    private static readonly Caller One = At("10.0.0.1");
+    private static readonly Caller Other = At("10.0.0.2");
 
     private readonly MemoryBudget _budget = new(1000);
 
@@ -29,6 +31,19 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
+    public void Each_user_at_an_address_has_its_own_share_even_if_it_was_identified_after_its_call_began()
+    {
+        var late = At("10.0.0.1");
+        using var first = _budget.CreateReservation(late);
+        late.User = "a";
+        Assert.True(first.TryReserve(700));
+
+        Assert.False(_budget.CreateReservation(At("10.0.0.1", "a")).TryReserve(100));
+        Assert.True(_budget.CreateReservation(At("10.0.0.1", "b")).TryReserve(100));
+        Assert.True(_budget.CreateReservation(At("10.0.0.2", "a")).TryReserve(100));
+    }
+
+    [Fact]
     public void A_lone_call_can_exceed_the_budget()
     {
         using var reservation = _budget.CreateReservation(One);
@@ -41,14 +56,14 @@ public sealed class MemoryBudgetTests
     [Fact]
     public async Task Clients_take_turns_and_no_new_call_passes_those_that_wait()
     {
-        using var holder = _budget.CreateReservation(IPAddress.Loopback);
+        using var holder = _budget.CreateReservation(At("127.0.0.1"));
         Assert.True(holder.TryReserve(900));
         List<Reservation> calls = [.. new[] { One, One, One, Other }.Select(client => _budget.CreateReservation(client))];
         var waits = calls.ConvertAll(static call =>
             call.ReserveAsync(600, TimeSpan.MaxValue, TimeProvider.System, TestContext.Current.CancellationToken).AsTask());
 
-        Assert.False(_budget.CreateReservation(null).TryReserve(1));
-        Assert.False(_budget.CreateReservation(null).TryReserveSpare(1));
+        Assert.False(_budget.CreateReservation(At("10.0.0.3")).TryReserve(1));
+        Assert.False(_budget.CreateReservation(At("10.0.0.3")).TryReserveSpare(1));
         holder.Dispose();
         foreach (var next in new[] { 0, 3, 1, 2 })
         {
@@ -92,4 +107,7 @@ public sealed class MemoryBudgetTests
         Assert.False(await waiting);
         Assert.Equal(1000, _budget.ReservedBytes);
     }
+
+    private static Caller At(string address, string? user = null) =>
+        new(new DefaultHttpContext { Connection = { RemoteIpAddress = IPAddress.Parse(address) } }.Features) { User = user };
 }
