@@ -2,6 +2,7 @@
 
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
+using Raft.KeyValue.Leases;
 
 namespace Raft.KeyValue;
 
@@ -35,4 +36,8 @@ public readonly record struct StoreResult<TResponse>
 /// <summary>The result of a replicated command. It is the same on all members.</summary>
 /// <param name="Response">The etcd API response, or null if the command was rejected.</param>
 /// <param name="Error">The error, or null. A rejected command does not change any client data.</param>
-public readonly record struct CommandResult(IMessage? Response, StoreError? Error);
+public readonly record struct CommandResult(IMessage? Response, StoreError? Error)
+{
+    /// <summary>The keys that a revocation has deleted. A retry in a session deletes none.</summary>
+    public RevokedKeys? Revoked { get; init; }
+}

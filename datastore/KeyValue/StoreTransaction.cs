@@ -311,7 +311,7 @@ public sealed class StoreTransaction
         Command.OperationOneofCase.RaiseRevision => RaiseRevision(command.RaiseRevision.Revision).ToCommandResult(),
         Command.OperationOneofCase.Alarm => Alarm(command.Alarm).ToCommandResult(),
         Command.OperationOneofCase.LeaseGrant => LeaseGrant(command.LeaseGrant).ToCommandResult(),
-        Command.OperationOneofCase.LeaseRevoke => LeaseRevoke(command.LeaseRevoke.ID, command.RevocationBatch).ToCommandResult(),
+        Command.OperationOneofCase.LeaseRevoke => LeaseRevoke(command.LeaseRevoke.ID, command.RevocationBatch),
         Command.OperationOneofCase.Downgrade => Downgrade(command.Downgrade).ToCommandResult(),
         Command.OperationOneofCase.SetQuota => SetQuota(command.SetQuota).ToCommandResult(),
         Command.OperationOneofCase.Standby => ChangeStandby(command.Standby, command.TimeUnixMs).ToCommandResult(),
@@ -412,19 +412,21 @@ public sealed class StoreTransaction
         return new LeaseGrantResponse { Header = Header(), ID = request.ID, TTL = request.TTL };
     }
 
-    private StoreResult<LeaseRevokeResponse> LeaseRevoke(long id, RevocationBatch? batch)
+    private CommandResult LeaseRevoke(long id, RevocationBatch? batch)
     {
         if (CheckWrite(invalid: null) is { } error)
-            return error;
+            return new(null, error);
+        var earlierEvents = _events.Count;
         var writer = BeginRevision();
         var notFound = batch is null ? LeaseTable.Revoke(_overlay, writer, id) : RevocationBatches.Apply(_overlay, writer, id, batch);
         if (notFound is not null)
-            return notFound;
+            return new(null, notFound);
         EndRevision(writer);
         var lease = LeaseTable.Find(_overlay, id);
+        var revoked = RevokedKeys.Of(Revision, CollectionsMarshal.AsSpan(_events)[earlierEvents..]);
         if (lease is null || writer.HasChanges)
-            (_leaseChanges ??= []).Add(new(id, lease));
-        return new LeaseRevokeResponse { Header = Header() };
+            (_leaseChanges ??= []).Add(new(id, lease, revoked));
+        return new(new LeaseRevokeResponse { Header = Header() }, null) { Revoked = revoked };
     }
 
     private StoreResult<SetQuotaResponse> SetQuota(Quota quota) =>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.KeyValue.Leases;
 using Raft.Node.Ports;
 
 namespace Raft.Node;
@@ -40,6 +41,12 @@ public sealed record NodePorts(
 
     /// <summary>Called from any thread with a problem that the administrator should know of, although the member continues.</summary>
     public Action<string> Warn { get; init; } = static _ => { };
+
+    /// <summary>
+    /// Called by the event loop when a revocation that this member has proposed by itself has deleted keys. The arguments are the lease,
+    /// its keys, and whether it has expired. Otherwise, the keys are a further batch of a large lease.
+    /// </summary>
+    public Action<long, RevokedKeys, bool> LeaseRevoked { get; init; } = static (_, _, _) => { };
 
     /// <summary>Gets the duration of a step of history compaction, and calls back from any thread when the next one may run.</summary>
     public Action<TimeSpan, Action> PauseCompaction { get; init; } = static (_, resume) => resume();

@@ -230,4 +230,8 @@ internal static partial class LogMessages
 
     [LoggerMessage(107, LogLevel.Warning, "Asking clients to reconnect to another member, because this one cannot serve them: {Reason}")]
     public static partial void RedirectingClients(this ILogger logger, string reason);
+
+    [LoggerMessage(
+        190, LogLevel.Error, "Cannot write the audit log to '{Output}'; its lines wait, and are dropped when they no longer fit: {Error}")]
+    public static partial void AuditOutputFailed(this ILogger logger, string output, string error);
 }

@@ -25,6 +25,9 @@ internal static class Logging
             });
         }
 
+        // A call that logs must not wait for an output that nobody reads, which the audit log can fill within moments.
+        logging.Services.Configure<ConsoleLoggerOptions>(static console => console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite);
+
         logging.SetMinimumLevel(options.LogLevel)
             .AddFilter("Microsoft", LogLevel.Warning)
             .AddFilter("Microsoft.AspNetCore.Server.Kestrel", LogLevel.Error)

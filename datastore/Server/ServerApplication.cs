@@ -10,6 +10,7 @@ using Raft.Protocol.Etcd;
 using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Archiving;
+using Raft.Server.Auditing;
 using Raft.Server.Authentication;
 using Raft.Server.Calls;
 using Raft.Server.Connections;
@@ -131,6 +132,9 @@ internal static class ServerApplication
         services.AddSingleton<ClientRedirection>();
         services.AddHostedService(static provider => provider.GetRequiredService<ClientRedirection>());
         services.AddSingleton<ErrorConverter>();
+        services.AddSingleton<AuditLog>();
+        services.AddSingleton<CallAudit>();
+        services.AddSingleton<CallTracer>();
         services.AddSingleton<CallEntry>();
         services.AddSingleton<CallReports>();
         services.AddSingleton<MethodGuard>();

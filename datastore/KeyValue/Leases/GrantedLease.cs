@@ -11,4 +11,5 @@ public readonly record struct GrantedLease(long Id, long TtlSeconds, bool IsRevo
 /// <summary>A lease grant, a revocation batch or a completed revocation.</summary>
 /// <param name="Id">The lease ID.</param>
 /// <param name="Lease">The lease after the change, or null if it no longer exists.</param>
-public readonly record struct LeaseChange(long Id, GrantedLease? Lease);
+/// <param name="Revoked">The keys that the change has deleted, if any.</param>
+public readonly record struct LeaseChange(long Id, GrantedLease? Lease, RevokedKeys? Revoked = null);

@@ -44,6 +44,9 @@ internal sealed class LeaseExpiry
     /// <summary>The leases that are being revoked in batches, in round-robin order. A new leader continues their revocation.</summary>
     private readonly List<long> _revoking = [];
 
+    /// <summary>The leases whose revocation this member has proposed but not applied, and whether each has expired.</summary>
+    private readonly Dictionary<long, bool> _proposed = [];
+
     private EntryId _lastProposed;
     private long _lastProposalTick;
     private bool _isMeasuring;
@@ -85,13 +88,18 @@ internal sealed class LeaseExpiry
         foreach (var change in changes)
         {
             Apply(change, applied);
-            Counters = change switch
+            if (change.Revoked is { } keys && _proposed.TryGetValue(change.Id, out var hasExpired))
+                _ports.LeaseRevoked(change.Id, keys, hasExpired);
+            Counters = change.Lease switch
             {
-                (_, null) => Counters with { Revoked = Counters.Revoked + 1 },
-                (_, { IsRevoking: false }) => Counters with { Granted = Counters.Granted + 1 },
+                null => Counters with { Revoked = Counters.Revoked + 1 },
+                { IsRevoking: false } => Counters with { Granted = Counters.Granted + 1 },
                 _ => Counters,
             };
         }
+
+        if (applied >= _lastProposed.Index)
+            _proposed.Clear();
 
         // Clients could not renew their leases here before, so each one starts with its full TTL.
         if (IsSuspended == _store.Standby.Serves)
@@ -221,6 +229,7 @@ internal sealed class LeaseExpiry
         if (_consensus.Propose(command.ToByteArray()) is not { Outcome: ProposalOutcome.Accepted } result)
             return;
         _lastProposed = result.Entry;
+        _proposed[command.LeaseRevoke.ID] = command.RevocationBatch is not { IsContinuation: true };
         _space.Count(cost);
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Raft.Server.Accounting;
@@ -16,6 +17,11 @@ internal sealed class Caller(IFeatureCollection features)
 
     /// <summary>Null for a Unix socket. Logins take turns by address, because they have no user yet.</summary>
     public IPAddress? Address => _connection?.RemoteIpAddress;
+
+    public int Port => _connection?.RemotePort ?? 0;
+
+    /// <summary>The verified certificate of the connection. It is recorded only for the audit log.</summary>
+    public X509Certificate2? Certificate { get; set; }
 
     /// <summary>The account of the call: its user's, or else its connection's. Null without a client connection.</summary>
     public Holder? Holder
@@ -46,3 +52,9 @@ internal sealed class Caller(IFeatureCollection features)
 
 /// <summary>See <see cref="Caller.Share"/>.</summary>
 internal readonly record struct MemoryShare(string? User, IPAddress? Address);
+
+/// <summary>How a caller has shown who it is.</summary>
+/// <param name="User">Null if that is unknown.</param>
+/// <param name="Means"><c>password</c>, <c>token</c>, <c>certificate</c> or <c>none</c>.</param>
+/// <param name="OtherCertificate">The common name of a certificate that was presented beside a password or a token.</param>
+internal readonly record struct CallerProof(string? User, string Means, string? OtherCertificate = null);

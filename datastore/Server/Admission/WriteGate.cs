@@ -54,15 +54,18 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
 
         using var pass = RequestShape.WritesData(command) && !deadline.IsCleaningUp ? await EnterAsync(node, command, context) : null;
         call.Phases.Enter(CallPhase.Consensus);
+        (call.Command, call.Result, call.Effect) = (command, default, CallEffect.Unknown);
         try
         {
             var result = await node.ProposeAsync(command, pass?.Cost, deadline.IsCleaningUp ? null : deadline);
             call.Phases.Enter(CallPhase.Other);
+            (call.Result, call.Effect) = (result, result.Error is null ? CallEffect.Applied : CallEffect.None);
             pass?.Charge?.Settle(result.Response);
             return result;
         }
         catch (RequestRejectedException rejection)
         {
+            call.Effect = rejection.IsDefiniteError ? CallEffect.None : CallEffect.Unknown;
             HandleRejection(rejection, command, pass);
             if (rejection.Error == NodeError.Abandoned)
             {

@@ -7,7 +7,9 @@ using Raft.Client.Connections;
 using Raft.KeyValue.Auth;
 using Raft.Node;
 using Raft.Protocol;
+using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Accounting;
 using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
@@ -86,6 +88,21 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
         return tokens.Signed is not { } signed ? Find(member, token)?.User
             : signed.ReadAsync(token) is { IsCompletedSuccessfully: true } read ? read.Result?.User
             : null;
+    }
+
+    /// <summary>
+    /// Describes a caller for the audit log, whether or not its method has asked who it is. A certificate counts even if authentication is
+    /// off. A login names its user only if that exists, because people sometimes type their password in its place.
+    /// </summary>
+    public CallerProof Describe(RunningMember? member, HttpContext context)
+    {
+        var call = Call.Of(context);
+        var auth = member?.Node.Store.Auth;
+        var certified = call.Caller.Certificate is { } certificate ? _commonNames.GetValue(certificate, CommonName.Of) : null;
+        return call.Request is AuthenticateRequest login ? new(auth?.FindUser(login.Name)?.Name, "password", certified)
+            : (call.Caller.User is not null || auth is { IsEnabled: true }) && FindCredentials(context) is not null
+                ? new(call.Caller.User ?? FindUser(member, context), "token", certified)
+            : new(certified, certified is null ? "none" : "certificate");
     }
 
     /// <summary>Returns the token with which the caller logs in, or null.</summary>

@@ -3,6 +3,7 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.KeyValue;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Accounting;
@@ -10,6 +11,14 @@ using Raft.Server.Budgets;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Calls;
+
+/// <summary>The effect of a call on the cluster, as far as this member knows.</summary>
+internal enum CallEffect
+{
+    None,
+    Unknown,
+    Applied,
+}
 
 /// <summary>
 /// The state of one call, stored as a feature of its request. The JSON gateway shares it with the gRPC call that it makes. Not thread-safe.
@@ -48,6 +57,28 @@ internal sealed class Call
     /// <summary>The memory of a large response, and of any JSON response.</summary>
     public ResponseReservation? ResponseMemory { get; set; }
 
+    /// <summary>Null until it has been decoded, and for a stream of requests.</summary>
+    public IMessage? Request { get; set; }
+
+    /// <summary>The response to a unary call. For a list, it has only the header.</summary>
+    public IMessage? Response { get; set; }
+
+    /// <summary>The latest command that the call has proposed.</summary>
+    public Command? Command { get; set; }
+
+    /// <summary>The result of <see cref="Command"/>, once it is known.</summary>
+    public CommandResult Result { get; set; }
+
+    public CallEffect Effect { get; set; }
+
+    /// <summary>Whether the audit log has recorded the start of this long call.</summary>
+    public bool IsOpen { get; set; }
+
+    public bool HasEnded { get; private set; }
+
+    /// <summary>The caller's W3C trace context. It is recorded only if traces are on.</summary>
+    public (string? Parent, string? State) Trace { get; set; }
+
     /// <summary>The first key that the call has accessed, or empty.</summary>
     public ByteString Key { get; private set; } = ByteString.Empty;
 
@@ -78,6 +109,9 @@ internal sealed class Call
         Phases.Enter(phase);
         return this;
     }
+
+    /// <summary>Lets go of the messages, whose memory is not reserved while a slow client reads the encoded response.</summary>
+    public void End() => (HasEnded, Request, Response, Command, Result) = (true, null, null, null, default);
 
     private static ByteString KeyOf(IMessage? request) => request switch
     {

@@ -7,6 +7,7 @@ using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Calls;
+using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
 using Raft.Server.Rpc;
 using Raft.Server.Services;
@@ -26,7 +27,7 @@ namespace Raft.Server.Coordination;
 /// <param name="context">The client's call.</param>
 /// <param name="ended">Canceled when the client cancels the call or this member stops.</param>
 internal sealed class CoordinationCall(
-    RunningMember member, KvService kv, Lease.LeaseBase leases, WatchScheduler watches, CallerAuthenticator callers,
+    RunningMember member, KvService kv, Lease.LeaseBase leases, WatchScheduler watches, CallerAuthenticator callers, CallAudit audit,
     ServerCallContext context, CancellationToken ended)
 {
     /// <summary>
@@ -44,6 +45,9 @@ internal sealed class CoordinationCall(
 
     /// <summary>Lets the following writes take effect although the client has left.</summary>
     public void BeginCleanup() => Call.Of(context).Deadline.IsCleaningUp = true;
+
+    /// <inheritdoc cref="CallAudit.Open"/>
+    public void ReportOpen() => audit.Open(context.GetHttpContext());
 
     /// <summary>Creates an error with the UNKNOWN code, as in etcd.</summary>
     public static RpcException CreateRejection(string text) => new(new Status(StatusCode.Unknown, text));

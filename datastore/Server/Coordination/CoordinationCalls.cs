@@ -5,6 +5,7 @@ using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
+using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -14,7 +15,8 @@ namespace Raft.Server.Coordination;
 
 /// <summary>Runs lock and election calls, which can block while waiting for other clients.</summary>
 internal sealed class CoordinationCalls(
-    MemberHost host, KvService kv, Lease.LeaseBase leases, WatchScheduler watches, CallerAuthenticator callers, ServerOptions options)
+    MemberHost host, KvService kv, Lease.LeaseBase leases, WatchScheduler watches, CallerAuthenticator callers, ServerOptions options,
+    CallAudit audit)
 {
     /// <summary>Runs a call until it completes or this member stops.</summary>
     /// <exception cref="RpcException">The request was rejected, or this member is shutting down.</exception>
@@ -26,7 +28,7 @@ internal sealed class CoordinationCalls(
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
-            return await body(new CoordinationCall(member, kv, leases, watches, callers, context, ended.Token));
+            return await body(new CoordinationCall(member, kv, leases, watches, callers, audit, context, ended.Token));
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {

@@ -79,6 +79,7 @@ internal sealed class ElectionService(CoordinationCalls calls, ResponseBudget re
             while (true)
             {
                 var found = await call.ReadQueueAsync(queue.First);
+                call.ReportOpen();
                 var leader = found.Responses[0].ResponseRange.Kvs.FirstOrDefault();
                 if (leader is not null)
                 {

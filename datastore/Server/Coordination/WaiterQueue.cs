@@ -80,6 +80,7 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
     /// <exception cref="OperationCanceledException">The call was canceled.</exception>
     public async Task<ResponseHeader?> WaitUntilFirstAsync(WaiterPosition position)
     {
+        call.ReportOpen();
         try
         {
             while (true)

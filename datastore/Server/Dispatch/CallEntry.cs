@@ -17,6 +17,7 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
     public Status? Admit(Call call, HttpContext context, out CallLimiter.Place place)
     {
         place = default;
+        reports.Begin(call, context);
         if (call.Policy.Access == Access.Peer)
             return null;
         if (!gate.Admits(host.Running?.Node.Store.Auth, call.IsJson ? null : context))

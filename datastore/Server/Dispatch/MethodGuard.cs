@@ -12,7 +12,7 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Dispatch;
 
 /// <summary>Applies a method's policy to a decoded call, runs its service, and converts exceptions to gRPC statuses.</summary>
-internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, ErrorConverter errors)
+internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, ErrorConverter errors, CallAudit audit)
 {
     /// <summary>Checks the session, the learner and the leader, in this order.</summary>
     /// <param name="request">Null if the method takes a stream of requests.</param>
@@ -20,6 +20,7 @@ internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, 
     public void Check(Call call, HttpContext context, IMessage? request)
     {
         var policy = call.Policy;
+        call.Request = request;
         call.Session = SessionMetadata.Read(context, policy);
         if (host.Running is not { } member)
             return;
@@ -39,13 +40,20 @@ internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, 
     public async ValueTask AuthorizeAsync(ServerCallContext context)
     {
         var call = Call.Of(context);
-        if (call.Policy.Access is not (Access.User or Access.Root))
-            return;
+        if (call.Policy.Access is Access.User or Access.Root)
+        {
+            var member = host.Require();
+            if (call.Policy.Check == AccessCheck.AfterBarrier)
+                await member.Node.ReadBarrierAsync(call.Deadline);
+            if (call.Policy.Access == Access.Root)
+                await callers.RequireRootAsync(member, context);
+            else
+                await callers.RequireUserAsync(member, context);
+        }
 
-        var member = host.Require();
-        if (call.Policy.Check == AccessCheck.AfterBarrier)
-            await member.Node.ReadBarrierAsync(call.Deadline);
-        await (call.Policy.Access == Access.Root ? callers.RequireRootAsync(member, context) : callers.RequireUserAsync(member, context));
+        // Administration can also act without a command, for example on the members or on the disk.
+        if (call.Policy.Kind == MethodKind.Administration)
+            call.Effect = CallEffect.Unknown;
     }
 
     /// <summary>Serves a call with one response. It is not generic, so that all methods share its state machine.</summary>
@@ -56,7 +64,9 @@ internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, 
             await AdmitAsync(context, request);
             var serving = serve();
             await serving;
-            return getResponse(serving);
+            var response = getResponse(serving);
+            Call.Of(context).Response ??= (IMessage)response;
+            return response;
         }
         catch (Exception error) when (error is not RpcException)
         {
@@ -70,6 +80,10 @@ internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, 
         try
         {
             await AdmitAsync(context, request);
+
+            // A stream that has yet to check its one request is logged by its service.
+            if (request is null || Call.Of(context).Policy.Check != AccessCheck.Later)
+                audit.Open(context.GetHttpContext());
             await serve();
         }
         catch (Exception error) when (error is not RpcException)

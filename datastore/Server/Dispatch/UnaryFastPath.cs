@@ -83,7 +83,7 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
             }
             else
             {
-                var (response, message) = (context.Response, (IMessage)result);
+                var (response, message) = (context.Response, call.Response = (IMessage)result);
                 response.Headers.ContentType = EarlyRejection.ContentType;
                 await response.StartAsync();
                 MessageFrame.Write(response.BodyWriter, message, message.CalculateSize());

@@ -72,7 +72,7 @@ internal static class GatewayEndpoints
         {
             var metrics = context.RequestServices.GetRequiredService<GrpcMetrics>().Find(target.Endpoint);
             metrics?.Start(context);
-            context.RequestServices.GetRequiredService<CallReports>().Reject(call, metrics, refusal);
+            context.RequestServices.GetRequiredService<CallReports>().Reject(call, context, metrics, refusal);
             await FailAsync(context, method, refusal);
             return;
         }
@@ -103,6 +103,12 @@ internal static class GatewayEndpoints
         }
         catch (RpcException error)
         {
+            // The message about a request that could not be parsed can quote a value or a password.
+            if (Call.Of(context) is { HasEnded: false } call)
+            {
+                context.RequestServices.GetRequiredService<CallReports>().Reject(call, context, metrics: null, new(error.StatusCode, ""));
+            }
+
             if (body.Rejection.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Unavailable
                 && HttpProtocol.IsHttp11(context.Request.Protocol) && !context.Response.HasStarted)
             {

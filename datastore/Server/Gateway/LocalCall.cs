@@ -173,8 +173,15 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         try
         {
             await Task.Yield();
-            await endpoint(_context);
-            Ended?.Invoke(_context);
+            try
+            {
+                await endpoint(_context);
+            }
+            finally
+            {
+                Ended?.Invoke(_context);
+            }
+
             await _context.Response.CompleteAsync();
         }
         catch (Exception error)

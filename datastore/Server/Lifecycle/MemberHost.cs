@@ -3,6 +3,7 @@
 using Raft.Consensus;
 using Raft.Node;
 using Raft.Protocol.V1;
+using Raft.Server.Auditing;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 using Raft.Server.Tls;
@@ -23,7 +24,7 @@ namespace Raft.Server.Lifecycle;
 /// </remarks>
 internal sealed class MemberHost(
     ServerOptions options, PeerCertificates certificates, PeerEndpoint endpoint, IHostApplicationLifetime lifetime, TimeProvider time,
-    ILoggerFactory loggers)
+    AuditLog audit, ILoggerFactory loggers)
     : IAsyncDisposable
 {
     /// <summary>
@@ -126,6 +127,10 @@ internal sealed class MemberHost(
         }
 
         await RunAsync();
+        if (_member?.RestoredRevision is { } revision)
+        {
+            audit.AddEvent("Restore", revision); // `snapshot restore` has run without a member, and thus without an audit log
+        }
     }
 
     /// <summary>Assigns an identity to an uninitialized member and starts it. Idempotent.</summary>
@@ -253,7 +258,7 @@ internal sealed class MemberHost(
         }
 
         _member = await RunningMember.StartAsync(
-            options, CreatePeerOptions(), _directory!, endpoint, Fail, source => _removal.TrySetResult(source), time, loggers);
+            options, CreatePeerOptions(), _directory!, endpoint, Fail, source => _removal.TrySetResult(source), audit, time, loggers);
         Volatile.Write(ref _running, _member);
         _retirement ??= RetireWhenRemovedAsync();
         if (IsRemoved)

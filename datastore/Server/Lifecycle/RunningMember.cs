@@ -3,6 +3,7 @@
 using Raft.Consensus;
 using Raft.Node;
 using Raft.Protocol.V1;
+using Raft.Server.Auditing;
 using Raft.Server.BackgroundTasks;
 using Raft.Server.Options;
 using Raft.Server.Pacing;
@@ -56,6 +57,9 @@ internal sealed class RunningMember : IAsyncDisposable
 
     public MemberIdentity Identity { get; }
 
+    /// <summary>The revision of the restored data if this is the member's first start with it, and otherwise null.</summary>
+    public long? RestoredRevision { get; private set; }
+
     public Node.Node Node { get; }
 
     public RocksStore Store { get; }
@@ -101,7 +105,7 @@ internal sealed class RunningMember : IAsyncDisposable
     /// <exception cref="CannotStartException">This member's data may be corrupt.</exception>
     public static async Task<RunningMember> StartAsync(
         ServerOptions options, PeerOptions connections, DataDirectory directory, PeerEndpoint endpoint, Action<Exception> failed,
-        Action<string> removed, TimeProvider time, ILoggerFactory loggers)
+        Action<string> removed, AuditLog audit, TimeProvider time, ILoggerFactory loggers)
     {
         var identity = directory.Identity!;
 
@@ -132,6 +136,7 @@ internal sealed class RunningMember : IAsyncDisposable
         var ports = new NodePorts(log, store, transport, transport, loop.Wake, loop.RunInBackground, failed)
         {
             SpareLog = log,
+            LeaseRevoked = audit.AddRevocation,
             Warn = loggers.CreateLogger<RunningMember>().NodeWarning,
             PauseCompaction = (work, resume) => member!.Pace.Resume(work, resume),
             SpareLogLost = error => loggers.CreateLogger<RunningMember>().SpareLogLost(error.Message),
@@ -157,6 +162,11 @@ internal sealed class RunningMember : IAsyncDisposable
         var node = new Node.Node(MemberConfiguration.CreateNodeOptions(options, identity), ports, recovered);
         member = new RunningMember(identity, log, store, transport, loop, node, spaceWait, options, time, loggers);
         member._logger.IdentityKnown(identity.MemberId, identity.ClusterId);
+        if (identity.FormedCluster && node.Status.Consensus.Last == InitialState.Origin && node.Store.Revision > 1)
+        {
+            member.RestoredRevision = node.Store.Revision;
+        }
+
         try
         {
             if (options.InitialCorruptCheck && !node.Status.IsRemoved && !store.Damage.IsFound)

@@ -38,7 +38,6 @@ internal sealed class ListSender(
     private long _roundBytes = RoundBytesMax;
 
     /// <summary>Known after the first scan.</summary>
-    private ResponseHeader? _header;
 
     /// <summary>The size of the pairs and the tail, if the writer needs it.</summary>
     private long _announcedBytes;
@@ -48,6 +47,9 @@ internal sealed class ListSender(
 
     /// <summary>The last part that has been written.</summary>
     private ListPart? _written;
+
+    /// <summary>Null until the first part is ready.</summary>
+    public ResponseHeader? Header { get; private set; }
 
     /// <summary>The size of the response so far, as Protobuf encodes it.</summary>
     public long SentBytes { get; private set; }
@@ -96,13 +98,13 @@ internal sealed class ListSender(
 
     private async Task ScanAsync()
     {
-        var isFirst = _header is null;
+        var isFirst = Header is null;
         var (error, bytes) = await reads.RunAsync(
             context, (Sender: this, IsFirst: isFirst), static (scan, progress) => scan.Sender.Scan(scan.IsFirst, progress), !isFirst);
         RpcErrors.ThrowIfError(error);
         if (isFirst)
         {
-            (_header, _announcedBytes) = (source.CompleteHeader(new() { Revision = _list.HeaderRevision }), bytes);
+            (Header, _announcedBytes) = (source.CompleteHeader(new() { Revision = _list.HeaderRevision }), bytes);
         }
     }
 
@@ -167,7 +169,7 @@ internal sealed class ListSender(
     {
         var (gaps, bytes) = (parts.Sum(static part => part.Gaps), parts.Sum(writer.SizeOf));
         _isExpensive |= parts[^1].Tail is null || !ReadProgress.IsCheap(parts.Sum(static part => part.Pairs) + gaps, bytes);
-        var round = new ListRound(parts, writer, _written is null ? _header : null);
+        var round = new ListRound(parts, writer, _written is null ? Header : null);
         var needsThread = _isExpensive && (gaps > 0 || writer.Converts);
         round.Start(_list, step => reads.RunStepsAsync(context, parts.Count, step, needsThread, source.GetRequests));
         return round;
@@ -183,8 +185,8 @@ internal sealed class ListSender(
             context.RequestAborted.ThrowIfCancellationRequested();
             if (_written is null)
             {
-                await writer.StartAsync(_header!, _announcedBytes);
-                SentBytes = new RangeResponse { Header = _header }.CalculateSize();
+                await writer.StartAsync(Header!, _announcedBytes);
+                SentBytes = new RangeResponse { Header = Header }.CalculateSize();
             }
 
             sending = writer.WriteAsync(bytes, part.Tail, context.RequestAborted);

@@ -10,23 +10,14 @@ namespace Raft.Server.Metrics;
 /// <summary>Reads the result of a gRPC call from its HTTP response.</summary>
 internal static class GrpcStatus
 {
-    /// <summary>
-    /// Returns the status code that the client receives. The code is in the trailers, or in the headers if the response has no message.
-    /// </summary>
-    public static StatusCode Of(HttpContext context)
-    {
-        var response = context.Response;
-        var status = response.HasStarted ? context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers.GrpcStatus : null;
-        if (status is not { Count: > 0 })
-        {
-            status = response.Headers.GrpcStatus;
-        }
+    /// <summary>Returns the status code that the client receives.</summary>
+    public static StatusCode Of(HttpContext context) =>
+        int.TryParse(FieldsOf(context).GrpcStatus.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var code)
+        && code is >= (int)StatusCode.OK and <= (int)StatusCode.Unauthenticated
+            ? (StatusCode)code
+            : StatusCode.Unknown;
 
-        return int.TryParse(status.Value.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var code)
-            && code is >= (int)StatusCode.OK and <= (int)StatusCode.Unauthenticated
-                ? (StatusCode)code
-                : StatusCode.Unknown;
-    }
+    public static string MessageOf(HttpContext context) => Uri.UnescapeDataString(FieldsOf(context).GrpcMessage.ToString());
 
     /// <summary>
     /// Whether the client aborted the call because its deadline expired. An expired call looks the same as a canceled call, so only the
@@ -40,4 +31,10 @@ internal static class GrpcStatus
         context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > MessageFrame.PrefixBytes and var bytes }
             ? bytes - MessageFrame.PrefixBytes
             : 0;
+
+    /// <summary>The status is in the trailers, or in the headers if the response has no message.</summary>
+    private static IHeaderDictionary FieldsOf(HttpContext context) =>
+        context.Response.HasStarted && context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers is { GrpcStatus.Count: > 0 } trailers
+            ? trailers
+            : context.Response.Headers;
 }

@@ -3,6 +3,7 @@
 using System.IO.Compression;
 using System.IO.Pipelines;
 using Raft.Metrics;
+using Raft.Server.Auditing;
 using Raft.Server.Connections;
 using Raft.Storage;
 using Raft.Transport;
@@ -18,6 +19,7 @@ internal static class MetricsEndpoint
         var grpc = endpoints.ServiceProvider.GetRequiredService<GrpcMetrics>();
         var connections = endpoints.ServiceProvider.GetRequiredService<ConnectionMetrics>();
         var limiter = endpoints.ServiceProvider.GetRequiredService<ConnectionLimiter>();
+        var audit = endpoints.ServiceProvider.GetRequiredService<AuditLog>();
         return endpoints.MapGet("/metrics", async context =>
         {
             context.Response.ContentType = MetricWriter.ContentType;
@@ -31,7 +33,8 @@ internal static class MetricsEndpoint
             }
 
             MetricSet.Write(
-                output, server.All, grpc.All, connections.All, limiter.All, ProcessMetrics.All, StorageMetrics.All, TransportMetrics.All);
+                output, server.All, grpc.All, connections.All, limiter.All, audit.Metrics, ProcessMetrics.All, StorageMetrics.All,
+                TransportMetrics.All);
             await output.CompleteAsync();
         });
     }

@@ -65,13 +65,7 @@ internal static class EtcdOnlySettings
             "--log-level, --log-format and --log-outputs configure the log",
             ["logger", "log-package-levels", "log-rotation-config-json"],
             switches: ["debug"]),
-        .. Ignored(
-            "the member exports no traces or Go profiles",
-            [
-                "distributed-tracing-address", "distributed-tracing-service-name", "distributed-tracing-instance-id",
-                "distributed-tracing-sampling-rate",
-            ],
-            switches: ["enable-distributed-tracing", "enable-pprof"]),
+        .. Ignored("the member exports no Go profiles", [], switches: ["enable-pprof"]),
     ];
 
     private static IEnumerable<Setting> Ignored(string reason, string[] names, string[]? switches = null) =>

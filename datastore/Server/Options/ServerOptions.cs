@@ -163,6 +163,10 @@ internal sealed record ServerOptions
 
     public bool LogAsJson { get; init; }
 
+    public AuditSettings Audit { get; init; } = new();
+
+    public TracingSettings Tracing { get; init; } = new();
+
     public int ElectionTicks => (int)(ElectionTimeout / HeartbeatInterval);
 
     public ServerOptions WithNotice(string notice) => this with { Notices = [.. Notices, notice] };

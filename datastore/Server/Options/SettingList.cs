@@ -328,6 +328,15 @@ internal static class SettingList
                     _ => throw new SettingException($"invalid value '{v}': expected console or json"),
                 },
             }),
+        new(
+            "audit-level", "off", "The calls in the audit log: off, administration (and denials), writes (also all writes) or all.",
+            (o, v) => o with { Audit = o.Audit with { Level = Choice<AuditLevel>(v) } }),
+        new(
+            "audit-output", "stdout", "Destination of the audit log: stdout, stderr, or the path of a file, which logrotate may rename.",
+            (o, v) => o.Audit.Level == AuditLevel.Off && v != "stdout"
+                ? o.WithNotice("--audit-output has no effect without --audit-level")
+                : o with { Audit = o.Audit with { Output = v } }),
+        .. TracingSettings.All,
         .. EtcdOnlySettings.All,
     ];
 

@@ -4,6 +4,7 @@ using Raft.Backup;
 using Raft.Consensus;
 using Raft.Node;
 using Raft.Protocol.V1;
+using Raft.Server.Auditing;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Storage;
@@ -14,7 +15,7 @@ namespace Raft.Server.Restoring;
 /// Implements Bootstrap/ForceNewCluster. It applies the log to a copy of the store while the member continues to run, so the member remains
 /// unchanged if the operation fails or a leader reappears.
 /// </summary>
-internal sealed class ForcedCluster(MemberHost host, ServerOptions options, ILogger<ForcedCluster> logger)
+internal sealed class ForcedCluster(MemberHost host, ServerOptions options, AuditLog audit, ILogger<ForcedCluster> logger)
 {
     private const int ElectionTimeoutsMin = 10;
 
@@ -83,6 +84,7 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, ILog
         };
         await host.FormClusterAsync(
             identity, static () => { }, directory => PrepareAsync(directory, identity, request, isListening: false), default);
+        audit.AddEvent("ForceNewCluster", host.Require().Node.Store.Revision, request);
 
         static ulong CreateId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
     }

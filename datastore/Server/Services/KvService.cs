@@ -139,6 +139,7 @@ internal sealed class KvService(
             await sender.SendAsync();
             member.Node.Store.Operations.Count(new RangeResponse());
             var call = Call.Of(context);
+            call.Response = new RangeResponse { Header = sender.Header };
             call.SentList = (sender.SentBytes, sender.ClientTime);
             call.Phases.EndReading(sender.ClientTime);
         }

@@ -2,8 +2,10 @@
 
 using Grpc.Core;
 using Raft.KeyValue.Auth;
+using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
+using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
 using Raft.Server.Rpc;
 using Raft.Serving.Watching;
@@ -11,7 +13,8 @@ using Raft.Serving.Watching;
 namespace Raft.Server.Watching;
 
 /// <summary>Decides which watchers a stream may create, and cancels those that a <see cref="DeclaredUser"/> may no longer have.</summary>
-internal sealed class WatchAccess(RunningMember member, CallerAuthenticator callers, WatchScheduler scheduler, HttpContext context)
+internal sealed class WatchAccess(
+    RunningMember member, CallerAuthenticator callers, WatchScheduler scheduler, CallAudit audit, HttpContext context)
 {
     private readonly TaskCompletionSource _isDeclared = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -22,8 +25,10 @@ internal sealed class WatchAccess(RunningMember member, CallerAuthenticator call
     private AuthState? _checked;
 
     /// <summary>Returns the reason for rejecting a watcher, or null if the watcher is allowed.</summary>
-    public async ValueTask<string?> GetRejectionAsync(WatchedRange range)
+    /// <param name="hasRoom">Whether the caller may have another watcher.</param>
+    public async ValueTask<string?> GetRejectionAsync(WatchCreateRequest request, bool hasRoom)
     {
+        var range = WatchedRange.Create(request.Key, request.RangeEnd);
         try
         {
             var identity = await callers.AuthenticateAsync(member, context);
@@ -31,10 +36,12 @@ internal sealed class WatchAccess(RunningMember member, CallerAuthenticator call
             RpcErrors.ThrowIfError(auth.CheckRead(identity, range.First, range.RangeEnd));
             if ((_user ??= DeclaredUser.Find(auth, identity?.User, context)) is not null)
                 _isDeclared.TrySetResult();
-            return null;
+            audit.AddWatch(context, request, hasRoom ? Status.DefaultSuccess : AdmissionErrors.TooManyCalls);
+            return hasRoom ? null : AdmissionErrors.TooManyCalls.Detail;
         }
         catch (RpcException rejection)
         {
+            audit.AddWatch(context, request, rejection.Status);
             return Describe(rejection);
         }
     }

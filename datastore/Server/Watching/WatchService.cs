@@ -7,6 +7,7 @@ using Raft.Server.Accounting;
 using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Calls;
+using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
@@ -19,7 +20,7 @@ namespace Raft.Server.Watching;
 /// <summary>Implements etcdserverpb.Watch.</summary>
 internal sealed class WatchService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, WatchScheduler scheduler, LoadTable load, CallerAccounts accounts,
-    ServerMetrics metrics)
+    ServerMetrics metrics, CallAudit audit)
     : WatchMethods.WatchBase
 {
     public override async Task Watch(
@@ -34,7 +35,7 @@ internal sealed class WatchService(
             using var accounting = new WatchAccounting(load, accounts, Call.Of(context).Caller);
             await using var session = new WatchSession(
                 member, options, requestStream, new WatchWriter(responseStream, context, scheduler, accounts), scheduler,
-                new WatchAccess(member, callers, scheduler, context.GetHttpContext()), accounting, metrics.WatchSends);
+                new WatchAccess(member, callers, scheduler, audit, context.GetHttpContext()), accounting, metrics.WatchSends);
             await session.RunAsync(ended.Token);
         }
         catch (Exception error) when (error is OperationCanceledException or IOException && !DataDamage.IsReportedBy(error))

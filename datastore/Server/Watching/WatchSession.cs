@@ -97,8 +97,7 @@ internal sealed class WatchSession : IAsyncDisposable
             switch (request.RequestUnionCase)
             {
                 case WatchRequest.RequestUnionOneofCase.CreateRequest
-                when (await _access.GetRejectionAsync(WatchedRange.Create(request.CreateRequest.Key, request.CreateRequest.RangeEnd))
-                    ?? (_accounting.HasRoom ? null : AdmissionErrors.TooManyCalls.Detail)) is { } reason:
+                when await _access.GetRejectionAsync(request.CreateRequest, _accounting.HasRoom) is { } reason:
                     _accounting.OnCreateRequest(request.CreateRequest.Key);
                     await _scheduler.CallHubAsync(() => _stream.Reject(reason));
                     break;
