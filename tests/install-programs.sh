@@ -46,6 +46,7 @@ for group in "$@"; do
     Robustness:programs) [ "$(id -u)" != 0 ] || tests/Integration/Robustness/Workload/go-client/build.sh ;;
     Server:programs)
       operator/deploy/etcd.sh
+      operator/deploy/cluster/plain/install-kubernetes.sh --binaries
       tests/Integration/Server/Clients/python-etcd3.sh
       ;;
     Server:extras) need_npm ;;

@@ -43,7 +43,10 @@ internal sealed class ForwardedProposals(ConsensusOptions options, IForwarder fo
         while (_responses.TryPeek(out var completed, out var index) && index <= applied.Index.Value)
         {
             _responses.Dequeue();
-            completed.Proposal.Complete(new(ForwardedResponse.Unwrap(completed.Response), null));
+            var proposal = completed.Proposal;
+            if (proposal.Origin is { } origin)
+                queue.Forwarded.Answered.Remove(origin);
+            proposal.Complete(new(ForwardedResponse.Unwrap(completed.Response), null) { Revoked = proposal.LocalResult?.Revoked });
         }
 
         if (applied.Term == _appliedTerm)
@@ -71,6 +74,10 @@ internal sealed class ForwardedProposals(ConsensusOptions options, IForwarder fo
     {
         queue.Forwarded.Remove(proposal.Origin);
         _responses.Enqueue((proposal, response), response.Index);
+
+        // Only the local result says which keys a revocation has deleted.
+        if (proposal is { Command.LeaseRevoke: not null, Origin: { } origin })
+            queue.Forwarded.Answered[origin] = proposal;
     }
 
     private void HandleError(PendingProposal proposal, CommandOrigin? origin, Exception error)

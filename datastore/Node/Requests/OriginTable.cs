@@ -13,6 +13,9 @@ internal sealed class OriginTable
 {
     private readonly Dictionary<CommandOrigin, PendingProposal> _proposals = [];
 
+    /// <summary>Proposals that the leader has answered, but whose local result is wanted too. They can no longer be lost.</summary>
+    public Dictionary<CommandOrigin, PendingProposal> Answered { get; } = [];
+
     public void Add(PendingProposal proposal) => _proposals.Add(proposal.Origin!, proposal);
 
     public bool Contains(CommandOrigin? origin) => origin is not null && _proposals.ContainsKey(origin);
@@ -26,8 +29,10 @@ internal sealed class OriginTable
     /// <summary>Returns the proposal of a command that is being applied, or null if this member has not forwarded it.</summary>
     public PendingProposal? Find(CommandOrigin? origin)
     {
-        if (origin is null || !_proposals.TryGetValue(origin, out var proposal))
+        if (origin is null)
             return null;
+        if (!_proposals.TryGetValue(origin, out var proposal))
+            return Answered.GetValueOrDefault(origin);
         if (!proposal.AwaitsLeader)
             _proposals.Remove(origin);
         return proposal;

@@ -29,7 +29,7 @@ internal sealed class GatewayMethod(MethodDescriptor method, IServiceProvider se
     /// <summary>Creates the gRPC call for a request. As in etcd, the metrics count it only once it has a valid message.</summary>
     public LocalCall CreateCall(HttpContext outer)
     {
-        var call = Call.Of(outer);
+        var (call, reports) = (Call.Of(outer), services.GetRequiredService<CallReports>());
         call.Policy = Policy;
         MethodMetrics? metrics = null;
         return new(outer, Endpoint, Path, IsRange ? new JsonListWriter(outer) : null)
@@ -45,7 +45,7 @@ internal sealed class GatewayMethod(MethodDescriptor method, IServiceProvider se
                     metrics?.Received(message.CalculateSize());
                 }
             },
-            Ended = context => services.GetRequiredService<CallReports>().End(call, context, metrics),
+            Ended = context => reports.End(call, context, metrics),
         };
     }
 

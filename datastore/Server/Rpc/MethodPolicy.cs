@@ -61,7 +61,10 @@ internal enum MethodTraits
     /// <summary>A learner serves the method if its request is serializable.</summary>
     SerializableOnLearner = 2,
 
-    /// <summary>A standby and a frozen source refuse the method, except for a serializable read.</summary>
+    /// <summary>
+    /// A standby and a frozen source refuse the method, except for a serializable read. The state machine of a frozen source also refuses
+    /// changes of users.
+    /// </summary>
     NotOnStandby = 4,
 
     /// <summary>A call lasts as long as its client wishes, so it counts as a stream.</summary>

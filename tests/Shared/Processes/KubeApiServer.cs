@@ -15,7 +15,7 @@ public sealed class KubeApiServer : IAsyncDisposable
     private readonly CancellationToken _stop;
     private ChildProcess? _process;
 
-    public KubeApiServer(string program, IEnumerable<string> storeUrls, CancellationToken stop)
+    public KubeApiServer(string program, IEnumerable<string> storeUrls, CancellationToken stop, params string[] options)
     {
         var (port, token, folder) = (FreePort.Take(), RandomNumberGenerator.GetHexString(32), _folder.FullName);
         using (var key = RSA.Create(2048))
@@ -28,7 +28,7 @@ public sealed class KubeApiServer : IAsyncDisposable
             "--bind-address=127.0.0.1", $"--cert-dir={folder}", "--service-cluster-ip-range=10.0.0.0/16",
             $"--token-auth-file={folder}/tokens.csv", "--service-account-issuer=https://kubernetes.default.svc",
             $"--service-account-key-file={folder}/accounts.key", $"--service-account-signing-key-file={folder}/accounts.key",
-            "--disable-admission-plugins=ServiceAccount,NamespaceLifecycle,PodSecurity",
+            "--disable-admission-plugins=ServiceAccount,NamespaceLifecycle,PodSecurity", .. options,
         ];
 
         // The server creates its certificate when it starts.
@@ -44,6 +44,14 @@ public sealed class KubeApiServer : IAsyncDisposable
     public HttpClient Http => _http;
 
     public bool IsRunning => _process is { HasExited: false };
+
+    /// <summary>Returns the path of the program that the test scripts have installed.</summary>
+    public static async Task<string> FindAsync(string repository)
+    {
+        var settings = Path.Combine(repository, "operator/deploy/cluster/plain/settings.sh");
+        await using var shell = ChildProcess.Start("bash", ["-c", """source "$0" && echo "$binaries/kube-apiserver" """, settings]);
+        return await shell.WaitForExitAsync() == 0 ? shell.Output.Trim() : throw new InvalidOperationException(shell.Output);
+    }
 
     /// <summary>Starts or restarts the server, and waits until it is ready and has cached all pods.</summary>
     public async Task StartAsync()

@@ -31,7 +31,7 @@ public sealed class RealClientTests(ITestOutputHelper output)
         {
             using var ended = new CancellationTokenSource();
             await Patroni.WaitForRenewalAsync(patroni);
-            await using var api = new KubeApiServer(await FindApiServerAsync(), [address], ended.Token);
+            await using var api = new KubeApiServer(await KubeApiServer.FindAsync(Repository.Root), [address], ended.Token);
             await api.StartAsync();
             var primary = await RunAsync(address, "get", "/service/db/leader", "-w", "fields");
 
@@ -87,14 +87,6 @@ public sealed class RealClientTests(ITestOutputHelper output)
         }
 
         await AssertWayBackAsync(pair);
-    }
-
-    private static async Task<string> FindApiServerAsync()
-    {
-        var settings = Repository.Find("operator/deploy/cluster/plain/settings.sh");
-        await using var shell = ChildProcess.Start("bash", ["-c", """source "$0" && echo "$binaries/kube-apiserver" """, settings]);
-        Assert.Equal(0, await shell.WaitForExitAsync());
-        return shell.Output.Trim();
     }
 
     private static ChildProcess Etcdctl(string address, params string[] arguments) =>

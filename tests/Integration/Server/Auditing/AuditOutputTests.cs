@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Grpc.Core;
+using Raft.Protocol.Etcd;
+
+namespace Raft.Server.Tests.Auditing;
+
+/// <summary>Tests destinations of the audit log that are blocked, full or rotated.</summary>
+public sealed class AuditOutputTests : IDisposable
+{
+    private readonly AuditFile _log = new();
+
+    public void Dispose() => _log.Dispose();
+
+    [Fact]
+    public async Task A_blocked_destination_delays_no_call_and_a_flood_pushes_out_no_administration()
+    {
+        await using (var mkfifo = ChildProcess.Start("mkfifo", [_log.Path]))
+            Assert.Equal(0, await mkfifo.WaitForExitAsync());
+        await using var cluster = await LocalCluster.StartAsync(size: 1, [.. _log.Options("all"), "--bcrypt-cost=4"]);
+        var (member, channel) = (cluster.Members[0], cluster.GetChannel(cluster.Members[0]));
+        var (kv, auth) = (new KV.KVClient(channel), new Auth.AuthClient(channel));
+        var reads = Enumerable.Repeat(new RequestOp { RequestRange = new() { Key = ByteString.CopyFrom(new byte[400]) } }, 8);
+
+        await FloodAsync("read", () => kv.TxnAsync(new() { Success = { reads } }).ResponseAsync);
+        await auth.UserAddAsync(new() { Name = "root", Password = "root" });
+        await auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
+        await auth.AuthEnableAsync(new());
+        Metadata root = [new("token", (await auth.AuthenticateAsync(new() { Name = "root", Password = "root" })).Token)];
+        await FloodAsync("denial", () => Assert.ThrowsAsync<RpcException>(() => kv.TxnAsync(new() { Success = { reads } }).ResponseAsync));
+        await auth.RoleAddAsync(new() { Name = "late" }, root);
+
+        var dropped = (await CountDroppedAsync("read"), await CountDroppedAsync("denial"));
+        await using var reader = ChildProcess.Start("cat", [_log.Path]);
+        await Until.TrueAsync("the drops are marked", () => reader.Output.Contains("Audit/Drop", StringComparison.Ordinal));
+        var lines = reader.Output.TrimEnd().Split('\n').Select(line => JsonNode.Parse(line)!).ToList();
+        Assert.Contains(lines, line => (string?)line["target"]?["role"] == "late");
+        Assert.Equal(dropped, ((double)lines[^1]["dropped"]!["read"]!, (double)lines[^1]["dropped"]!["denial"]!));
+
+        Task FloodAsync(string kind, Func<Task> call) => Until.TrueAsync($"a {kind} is dropped", async () =>
+        {
+            await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => call()));
+            return await CountDroppedAsync(kind) > 0;
+        });
+
+        async Task<double> CountDroppedAsync(string kind) =>
+            (await Scrape.ReadAsync(member.MetricsUrl))[$"raft_server_audit_dropped_lines_total{{class=\"{kind}\"}}"];
+    }
+
+    [Fact]
+    public async Task Lines_wait_for_a_full_disk_and_continue_in_a_new_file_after_a_rotation()
+    {
+        File.CreateSymbolicLink(_log.Path, "/dev/full");
+        await using var cluster = await LocalCluster.StartAsync(size: 1, _log.Options("writes"));
+        var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
+        await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8("key") });
+        await Until.TrueAsync("it is reported", () => cluster.Members[0].Process!.Output.Contains("Cannot write the audit log"));
+
+        File.Delete(_log.Path);
+        await _log.AwaitAsync("KV/Put");
+        File.Move(_log.Path, _log.Path + ".1");
+        await kv.DeleteRangeAsync(new() { Key = ByteString.CopyFromUtf8("key") });
+
+        await _log.AwaitAsync("KV/DeleteRange");
+        Assert.Single(_log.Lines);
+        Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(_log.Path) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
+    }
+
+    [Fact]
+    public async Task A_missing_folder_prevents_the_start()
+    {
+        var (code, output) = await ServerCommand.RunAsync(
+            $"--data-dir={_log.Path}.data", "--audit-level=all", $"--audit-output={_log.Path}.d/audit.log");
+
+        Assert.Equal(ServerCommand.Failed, code);
+        Assert.Contains("--audit-output: ", output, StringComparison.Ordinal);
+    }
+}
