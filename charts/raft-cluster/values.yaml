@@ -42,6 +42,12 @@ placement: {}
 # How much history to keep, for example {retention: 1h} or {revisions: 10000}. Without compaction, the history fills the quota.
 compaction: {}
 
+# The audit log, for example {level: writes}. The levels are administration, writes and all.
+audit: {}
+
+# Traces for an OpenTelemetry collector, for example {address: "collector.monitoring:4317", samplingRatePerMillion: 100}.
+tracing: {}
+
 # Server settings: heartbeatIntervalMilliseconds, electionTimeoutMilliseconds, snapshotCount, quotaBackendBytes, logLevel and extraFlags.
 serverOptions: {}
 

@@ -53,6 +53,12 @@ public sealed class RaftClusterSpec
     [Description("Automatic compaction. If unset, the history grows until a client compacts it or the store reaches its quota.")]
     public CompactionSpec? Compaction { get; set; }
 
+    [Description("The audit log, in the members' container logs. If unset, there is none. Needs version 0.6.0 or later.")]
+    public AuditSpec? Audit { get; set; }
+
+    [Description("Traces for an OpenTelemetry collector. If unset, none are sent. Needs version 0.6.0 or later.")]
+    public TracingSpec? Tracing { get; set; }
+
     [Description("Server settings. Unset fields use the server defaults.")]
     public ServerOptionsSpec? ServerOptions { get; set; }
 

@@ -36,7 +36,7 @@ spec:
     extraFlags: {{ toJson . }}
     {{- end }}
   {{- end }}
-  {{- range $field := list "auth" "networkPolicy" "compaction" "imagePullSecrets" "resources" "placement" "clientService" "podLabels" "podAnnotations" "podSpec" "agentPod" }}
+  {{- range $field := list "auth" "networkPolicy" "compaction" "audit" "tracing" "imagePullSecrets" "resources" "placement" "clientService" "podLabels" "podAnnotations" "podSpec" "agentPod" }}
   {{- with index $.Values $field }}
   {{ $field }}: {{ toJson . }}
   {{- end }}

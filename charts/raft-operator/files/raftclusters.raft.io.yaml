@@ -567,6 +567,39 @@ spec:
                     - rule: has(self.retention) != has(self.revisions)
                       message: set exactly one of retention and revisions
                   description: Automatic compaction. If unset, the history grows until a client compacts it or the store reaches its quota.
+                audit:
+                  type: object
+                  properties:
+                    level:
+                      type: string
+                      description: 'The calls to log: administration (and denials), writes (also all writes) or all.'
+                      enum:
+                        - administration
+                        - writes
+                        - all
+                  required:
+                    - level
+                  description: The audit log, in the members' container logs. If unset, there is none. Needs version 0.6.0 or later.
+                tracing:
+                  type: object
+                  properties:
+                    address:
+                      type: string
+                      description: The collector's address for OTLP over gRPC, such as collector.monitoring:4317, or an https URL with a port.
+                      pattern: ^(https?://)?([A-Za-z0-9._-]+|\[[0-9A-Fa-f:]+\]):[0-9]{1,5}$
+                    serviceName:
+                      type: string
+                      description: The service name in traces. Defaults to etcd.
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9._/-]*$
+                    samplingRatePerMillion:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 1000000
+                      description: Number of calls per million to sample. Defaults to 0. A call that is part of a trace follows its caller's decision.
+                  required:
+                    - address
+                  description: Traces for an OpenTelemetry collector. If unset, none are sent. Needs version 0.6.0 or later.
                 serverOptions:
                   type: object
                   properties:

@@ -67,6 +67,8 @@ internal static class ChartValuesSchema
     {
         var schema = SpecOf(typeof(RaftCluster));
         var backups = SpecOf(typeof(RaftBackupSchedule));
+        foreach (var field in (string[])["audit", "tracing"])
+            schema["properties"]![field]!.AsObject().Remove("required"); // the default, {}, omits the field
         backups["properties"]!.AsObject().Remove("clusterRef");
         backups["properties"]!["enabled"] = new JsonObject { ["type"] = "boolean" };
         backups["properties"]!["store"] = SpecOf(typeof(RaftBackupStore));

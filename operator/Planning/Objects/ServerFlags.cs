@@ -13,6 +13,9 @@ internal static class ServerFlags
 {
     public const string OptionalCertificates = "--client-cert-optional=true";
 
+    /// <summary>The start of the flag that turns on the audit log.</summary>
+    public const string AuditLevel = "--audit-level=";
+
     /// <summary>Flags that users cannot set: the operator sets them, or relies on their defaults.</summary>
     public static readonly FrozenSet<string> Reserved = FrozenSet.ToFrozenSet(
     [
@@ -59,6 +62,11 @@ internal static class ServerFlags
             yield return $"--require-auth={(cluster.Spec.Auth?.Enabled == false ? "false" : "true")}";
         }
 
+        // Extra flags come later, and thus override these. Manifests could set the flags for traces before the field existed.
+        if (cluster.Spec.Audit is { } audit)
+            yield return AuditLevel + audit.Level;
+        foreach (var flag in cluster.Spec.Tracing is { } tracing ? Tracing(tracing) : [])
+            yield return flag;
         foreach (var flag in cluster.Spec.ServerOptions is { } options ? Options(options) : [])
             yield return flag;
         if (cluster.Spec.Compaction is { } compaction)
@@ -111,6 +119,16 @@ internal static class ServerFlags
             yield return $"--{prefix}trusted-ca-file={TlsPath}/{folder}/ca.crt";
             yield return $"--{prefix}client-cert-auth=true";
         }
+    }
+
+    private static IEnumerable<string> Tracing(TracingSpec tracing)
+    {
+        yield return "--enable-distributed-tracing=true";
+        yield return $"--distributed-tracing-address={tracing.Address}";
+        if (tracing.ServiceName is { } name)
+            yield return $"--distributed-tracing-service-name={name}";
+        if (tracing.SamplingRatePerMillion is { } rate)
+            yield return Flag("distributed-tracing-sampling-rate", rate);
     }
 
     private static IEnumerable<string> Options(ServerOptionsSpec options)

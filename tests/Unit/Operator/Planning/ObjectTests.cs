@@ -134,6 +134,26 @@ public sealed class ObjectTests
         Assert.Contains("db.example.com", CertificateNames.ServerSubjects(cluster));
     }
 
+    [Fact]
+    public void The_audit_log_and_traces_add_flags_only_if_set_and_extra_flags_override_them()
+    {
+        var cluster = TestResources.Cluster();
+        var before = ServerFlags.Of(cluster).ToList();
+        Assert.DoesNotContain(before, flag => flag.Contains("audit") || flag.Contains("tracing"));
+
+        cluster.Spec.Audit = new() { Level = "writes" };
+        cluster.Spec.Tracing = new() { Address = "otel:4317", SamplingRatePerMillion = 5 };
+        cluster.Spec.ServerOptions = new() { ExtraFlags = new Dictionary<string, string> { ["distributed-tracing-address"] = "own:1" } };
+
+        Assert.Empty(SpecValidator.Validate(cluster));
+        Assert.Equal(
+            [
+                "--audit-level=writes", "--enable-distributed-tracing=true", "--distributed-tracing-address=otel:4317",
+                "--distributed-tracing-sampling-rate=5", "--distributed-tracing-address=own:1",
+            ],
+            ServerFlags.Of(cluster).Except(before));
+    }
+
     /// <summary>OpenShift assigns a range of IDs to each namespace, and rejects pods with IDs outside that range.</summary>
     [Fact]
     public void An_empty_security_context_omits_the_user_and_group_IDs_but_keeps_the_hardening_defaults()
