@@ -23,7 +23,7 @@ internal static class PluginProgram
         {
             new HelpOption(), new VersionOption(), Flags.Namespace, Flags.Context, Flags.Kubeconfig, Flags.As, Flags.AsGroup, Flags.AsUid,
             StatusCommand.Create(), PlanCommand.Create(), KeyCommands.Get(), KeyCommands.Put(), KeyCommands.Watch(), ctl,
-            HistoryCommand.Create(), UsageCommands.Usage(), UsageCommands.Top(),
+            HistoryCommand.Create(), AuditCommand.Create(), UsageCommands.Usage(), UsageCommands.Top(),
             BackupCommands.Backup(), BackupCommands.Backups(), RestoreCommand.Create(), RollbackCommand.Create(), RecoverCommand.Create(),
             PromotionCommand.Create(), MemberCommands.Restart(), MemberCommands.Replace(), ReportCommand.Create(), CompletionCommand.Create(),
         };

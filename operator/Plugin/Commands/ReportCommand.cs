@@ -2,12 +2,14 @@
 
 using System.CommandLine;
 using System.IO.Compression;
+using System.Text;
 using k8s;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Extensions.CustomResources;
 using Raft.Operator.Planning;
 using Raft.Operator.Plugin.Runtime;
+using Raft.Protocol;
 
 namespace Raft.Operator.Plugin.Commands;
 
@@ -89,14 +91,16 @@ internal sealed class ReportCommand(Invocation call, RaftCluster cluster, ZipArc
     private async Task<string> ReadLogsAsync(V1Pod pod)
     {
         var container = pod.Spec.Containers.FirstOrDefault(one => one.Name is ClusterNames.Container or "operator")?.Name;
-        var restarted = pod.Status?.ContainerStatuses?.Any(one => one.Name == container && one.LastState?.Terminated is not null) == true;
-        return (restarted ? await ReadAsync(previous: true) : "") + await ReadAsync(previous: false);
-
-        async Task<string> ReadAsync(bool previous)
+        var text = new StringBuilder();
+        foreach (var isPrevious in PodLogs.Containers(pod, container))
         {
-            using var reader = new StreamReader(await call.Api.Client.CoreV1.ReadNamespacedPodLogAsync(
-                pod.Name(), pod.Namespace(), container, previous: previous, tailLines: LogLines, cancellationToken: call.Stop));
-            return await reader.ReadToEndAsync(call.Stop);
+            // The audit log names keys and users, and would crowd out the other lines.
+            using var log = await PodLogs.OpenAsync(call, pod, container, isPrevious, withTimes: false);
+            var lines = (await log.ReadToEndAsync(call.Stop)).Split('\n')
+                .Where(static line => !line.StartsWith(AuditText.LineStart, StringComparison.Ordinal));
+            text.AppendJoin('\n', lines.TakeLast(LogLines));
         }
+
+        return text.ToString();
     }
 }

@@ -59,6 +59,35 @@ public sealed class UsingPlugin(EndToEndEnvironment environment) : RunningCluste
     }
 
     [Fact]
+    public async Task The_audit_log_leads_from_a_revision_to_its_author_and_is_not_in_a_report()
+    {
+        var audited = new RaftClusterUnderTest(Environment, "audited");
+        try
+        {
+            await Environment.Kubernetes.ApplyAsync($"{audited.Manifest(3)}\n  audit: {{level: writes}}");
+            await audited.KubectlAsync("wait", "raftcluster/audited", "--for=condition=Ready", "--timeout=3m");
+            await audited.PluginAsync("put", "/demo/hidden-key", "value");
+            await audited.PluginAsync("ctl", "--", "del", "--prefix", "/");
+
+            await Until.TrueAsync(
+                "the deletion is logged", async () => (await audited.PluginAsync("audit", "--revision", "3")).Contains("delete / to 0"));
+            var found = JsonNode.Parse(await audited.PluginAsync("audit", "--prefix", "/demo/", "--since", "10m", "-o", "json"))!;
+            Assert.Equal(["KV/DeleteRange", "KV/Put"], found["lines"]!.AsArray().Select(line => (string?)line!["method"]));
+            Assert.StartsWith("audited-client-tls", (string?)found["lines"]![0]!["user"]);
+            Assert.NotNull(found["coveredSince"]);
+
+            var path = Path.Combine(Environment.Artifacts, "audited.zip");
+            await audited.PluginAsync("report", "--file", path);
+            using var report = ZipFile.OpenRead(path);
+            Assert.All(report.Entries, entry => Assert.DoesNotContain("{\"audit\":\"", new StreamReader(entry.Open()).ReadToEnd()));
+        }
+        finally
+        {
+            await audited.DeleteAsync();
+        }
+    }
+
+    [Fact]
     public async Task A_caller_who_may_not_read_pods_can_use_etcdctl_with_own_certificates()
     {
         var own = new RaftClusterUnderTest(Environment, "own");

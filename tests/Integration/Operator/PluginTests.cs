@@ -25,6 +25,8 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
     [InlineData("put sample key --dry-run", "unknown flag --dry-run")]
     [InlineData("put sample key", "VALUE is missing")]
     [InlineData("rollback --prefix a --revision 1 --name My_Undo", "'My_Undo' is not a valid --name")]
+    [InlineData("audit", "set spec.audit.level")]
+    [InlineData("audit --revision 9-2", "not a valid --revision")]
     [InlineData("recover --yes", "no loss of quorum")]
     public Task A_mistake_gives_one_message(string command, string expected) => AssertFailsAsync(server.Kubeconfig, command, expected);
 
