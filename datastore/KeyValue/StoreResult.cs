@@ -2,7 +2,6 @@
 
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
-using Raft.KeyValue.Leases;
 
 namespace Raft.KeyValue;
 

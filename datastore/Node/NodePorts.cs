@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.KeyValue.Leases;
+using Raft.KeyValue;
 using Raft.Node.Ports;
 
 namespace Raft.Node;

@@ -25,7 +25,7 @@ internal static class Logging
             });
         }
 
-        // A call that logs must not wait for an output that nobody reads, which the audit log can fill within moments.
+        // A call that logs must not wait for an output that is not being read, which the audit log can fill within moments.
         logging.Services.Configure<ConsoleLoggerOptions>(static console => console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite);
 
         logging.SetMinimumLevel(options.LogLevel)

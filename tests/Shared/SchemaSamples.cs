@@ -24,7 +24,7 @@ internal sealed class SchemaSamples(Random random, bool isBounded)
     private static readonly string[] Texts =
     [
         "a", "db", "", " ", "\u0000\"\\ \U0001F600", "999999Ti", "0.1M", "99999h", "9999d", "Etc/UTC", "https://a", "1e999", "* * * * *",
-        new('f', 64),
+        new('f', 64), "a:1",
     ];
 
     public string Create(Type kind, string name)

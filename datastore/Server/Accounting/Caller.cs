@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Raft.Server.Accounting;
 
-/// <summary>Who makes a call, for all limits and reports.</summary>
+/// <summary>The origin of a call, for all limits and reports.</summary>
 internal sealed class Caller(IFeatureCollection features)
 {
     private readonly IHttpConnectionFeature? _connection = features.Get<IHttpConnectionFeature>();
@@ -56,5 +56,5 @@ internal readonly record struct MemoryShare(string? User, IPAddress? Address);
 /// <summary>How a caller has shown who it is.</summary>
 /// <param name="User">Null if that is unknown.</param>
 /// <param name="Means"><c>password</c>, <c>token</c>, <c>certificate</c> or <c>none</c>.</param>
-/// <param name="OtherCertificate">The common name of a certificate that was presented beside a password or a token.</param>
+/// <param name="OtherCertificate">The common name of a certificate that was presented in addition to a password or a token.</param>
 internal readonly record struct CallerProof(string? User, string Means, string? OtherCertificate = null);

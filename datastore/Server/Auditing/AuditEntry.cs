@@ -2,7 +2,7 @@
 
 using Google.Protobuf;
 using Grpc.Core;
-using Raft.KeyValue.Leases;
+using Raft.KeyValue;
 using Raft.Server.Accounting;
 
 namespace Raft.Server.Auditing;
@@ -34,8 +34,8 @@ internal enum AuditResult
 }
 
 /// <summary>The facts for one line of the audit log.</summary>
-/// <param name="Service">The full name of the service, or the subject of an event that no call has caused.</param>
-internal sealed record AuditEntry(AuditClass Class, string Service, string Method, AuditResult Result = AuditResult.Ok)
+/// <param name="Method">The service and the method, such as <c>KV/Put</c>, or the name of an event.</param>
+internal sealed record AuditEntry(AuditClass Class, string Method, AuditResult Result = AuditResult.Ok)
 {
     /// <summary>Null for an event.</summary>
     public Caller? Caller { get; init; }

@@ -15,27 +15,27 @@ namespace Raft.Server.Auditing;
 /// <summary>Formats the lines of the audit log; see <c>docs/reference/audit-log.md</c>.</summary>
 internal static class AuditLine
 {
-    private static readonly string[] Classes = LowerCaseNames<AuditClass>(), Results = LowerCaseNames<AuditResult>();
+    private static readonly JsonEncodedText[] Classes = LowerCaseNames<AuditClass>(), Results = LowerCaseNames<AuditResult>();
 
     [ThreadStatic]
     private static (ArrayBufferWriter<byte> Buffer, Utf8JsonWriter Json)? _scratch;
 
-    public static string NameOf(AuditClass kind) => Classes[(int)kind];
+    public static string NameOf(AuditClass kind) => Classes[(int)kind].Value;
 
-    /// <summary>Returns a line with its line break.</summary>
+    /// <summary>Returns a line with its line break. It is valid until this thread formats the next one.</summary>
     /// <param name="writeRest">Adds further fields.</param>
-    public static byte[] Format(AuditEntry entry, string member, DateTimeOffset time, Action<Utf8JsonWriter>? writeRest = null)
+    public static ReadOnlySpan<byte> Format(AuditEntry entry, string member, DateTimeOffset time, Action<Utf8JsonWriter>? writeRest = null)
     {
         var (buffer, json) = _scratch ??= CreateScratch();
         buffer.ResetWrittenCount();
         json.Reset();
         json.WriteStartObject();
-        json.WriteString("audit"u8, NameOf(entry.Class));
-        WriteTime(json, "time"u8, time);
-        json.WriteString("member"u8, member);
+        json.WriteString(Names.Audit, Classes[(int)entry.Class]);
+        WriteTime(json, Names.Time, time);
+        json.WriteString(Names.Member, member);
         WriteCaller(json, entry);
-        WriteMethod(json, entry);
-        json.WriteString("result"u8, Results[(int)entry.Result]);
+        json.WriteString(Names.Method, entry.Method);
+        json.WriteString(Names.Result, Results[(int)entry.Result]);
         if (entry.Status.StatusCode != StatusCode.OK)
         {
             json.WriteString("code"u8, entry.Status.StatusCode.ToString());
@@ -48,11 +48,12 @@ internal static class AuditLine
         writeRest?.Invoke(json);
         json.WriteEndObject();
         json.Flush();
-        return [.. buffer.WrittenSpan, (byte)'\n'];
+        buffer.Write("\n"u8);
+        return buffer.WrittenSpan;
     }
 
     /// <summary>All times have the same length, so that they can be compared as text.</summary>
-    public static void WriteTime(Utf8JsonWriter json, ReadOnlySpan<byte> name, DateTimeOffset time)
+    public static void WriteTime(Utf8JsonWriter json, JsonEncodedText name, DateTimeOffset time)
     {
         Span<byte> text = stackalloc byte[32];
         time.UtcDateTime.TryFormat(text, out var length, "O", CultureInfo.InvariantCulture);
@@ -87,26 +88,18 @@ internal static class AuditLine
             return;
 
         WriteText(json, "user"u8, entry.Proof.User);
-        json.WriteString("auth"u8, entry.Proof.Means);
+        json.WriteString(Names.Auth, entry.Proof.Means);
         WriteText(json, "certificate"u8, entry.Proof.OtherCertificate);
-        json.WriteString("address"u8, caller.Host);
-        json.WriteNumber("port"u8, caller.Port);
-    }
-
-    private static void WriteMethod(Utf8JsonWriter json, AuditEntry entry)
-    {
-        json.WritePropertyName("method"u8);
-        json.WriteStringValueSegment(entry.Service.AsSpan(entry.Service.LastIndexOf('.') + 1), isFinalSegment: false);
-        json.WriteStringValueSegment("/", isFinalSegment: false);
-        json.WriteStringValueSegment(entry.Method, isFinalSegment: true);
+        json.WriteString(Names.Address, caller.Host);
+        json.WriteNumber(Names.Port, caller.Port);
     }
 
     private static void WriteEffect(Utf8JsonWriter json, AuditEntry entry)
     {
         if (entry.Revision > 0)
-            json.WriteNumber("revision"u8, entry.Revision);
+            json.WriteNumber(Names.Revision, entry.Revision);
         if (entry.HasChanged)
-            json.WriteBoolean("changed"u8, true);
+            json.WriteBoolean(Names.Changed, true);
         var deleted = entry.Revoked?.Count ?? ResponseFacts.CountDeleted(entry.Response);
         if (deleted > 0 || entry.Response is DeleteRangeResponse)
             json.WriteNumber("deleted"u8, deleted);
@@ -116,9 +109,24 @@ internal static class AuditLine
     private static (ArrayBufferWriter<byte>, Utf8JsonWriter) CreateScratch()
     {
         var buffer = new ArrayBufferWriter<byte>();
-        return (buffer, new(buffer, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }));
+        return (buffer, new(buffer, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true }));
     }
 
-    private static string[] LowerCaseNames<T>()
-        where T : struct, Enum => Array.ConvertAll(Enum.GetNames<T>(), static name => name.ToLowerInvariant());
+    private static JsonEncodedText[] LowerCaseNames<T>()
+        where T : struct, Enum => Array.ConvertAll(Enum.GetNames<T>(), static name => JsonEncodedText.Encode(name.ToLowerInvariant()));
+
+    /// <summary>The fields of almost every line, encoded once.</summary>
+    private static class Names
+    {
+        public static readonly JsonEncodedText Audit = JsonEncodedText.Encode("audit");
+        public static readonly JsonEncodedText Time = JsonEncodedText.Encode("time");
+        public static readonly JsonEncodedText Member = JsonEncodedText.Encode("member");
+        public static readonly JsonEncodedText Method = JsonEncodedText.Encode("method");
+        public static readonly JsonEncodedText Result = JsonEncodedText.Encode("result");
+        public static readonly JsonEncodedText Auth = JsonEncodedText.Encode("auth");
+        public static readonly JsonEncodedText Address = JsonEncodedText.Encode("address");
+        public static readonly JsonEncodedText Port = JsonEncodedText.Encode("port");
+        public static readonly JsonEncodedText Revision = JsonEncodedText.Encode("revision");
+        public static readonly JsonEncodedText Changed = JsonEncodedText.Encode("changed");
+    }
 }

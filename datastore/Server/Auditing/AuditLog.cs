@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Buffers;
+using System.Text.Json;
 using Google.Protobuf;
-using Raft.KeyValue.Leases;
+using Raft.KeyValue;
 using Raft.Metrics;
 using Raft.Protocol.Etcd;
 using Raft.Server.Options;
@@ -12,8 +12,6 @@ namespace Raft.Server.Auditing;
 /// <summary>The audit log. A thread of its own writes the lines, so that a blocked or full destination delays no call.</summary>
 internal sealed class AuditLog : IDisposable
 {
-    private const int WriteBytesMax = 64 * 1024;
-
     /// <summary>The pause after a write, in which further lines collect. A member that is killed loses these.</summary>
     private static readonly TimeSpan BatchTime = TimeSpan.FromMilliseconds(20);
 
@@ -70,11 +68,11 @@ internal sealed class AuditLog : IDisposable
     /// <summary>Records something that has happened to this member without a call.</summary>
     /// <param name="request">The call that would have done the same.</param>
     public void AddEvent(string name, long revision = 0, IMessage? request = null) =>
-        Add(new(AuditClass.Administration, "Member", name) { Revision = revision, Request = request });
+        Add(new(AuditClass.Administration, $"Member/{name}") { Revision = revision, Request = request });
 
     /// <inheritdoc cref="Node.NodePorts.LeaseRevoked"/>
     public void AddRevocation(long lease, RevokedKeys keys, bool hasExpired) =>
-        Add(new(AuditClass.Write, "Lease", hasExpired ? "Expire" : "ContinueRevocation")
+        Add(new(AuditClass.Write, hasExpired ? "Lease/Expire" : "Lease/ContinueRevocation")
         {
             Request = new LeaseRevokeRequest { ID = lease },
             Revoked = keys,
@@ -98,30 +96,24 @@ internal sealed class AuditLog : IDisposable
     private void Run()
     {
         using var output = new AuditOutput(_options.Audit.Output);
-        var buffer = new ArrayBufferWriter<byte>();
         for (AuditBatch? batch = null; (batch = _queue.Take(batch)) is not null; Thread.Sleep(BatchTime))
         {
-            foreach (var line in batch.FirstDrop is { } since ? batch.Lines.Append(DescribeDrops(batch, since)) : batch.Lines)
-            {
-                if (buffer.WrittenCount + line.Length > WriteBytesMax)
-                    Flush(output, buffer);
-                buffer.Write(line);
-            }
-
-            Flush(output, buffer);
+            if (batch.FirstDrop is { } since)
+                batch.Add(DescribeDrops(batch, since));
+            batch.Drain(lines => Write(output, lines));
         }
     }
 
     /// <summary>Tries until the destination has the lines. Meanwhile, the queue fills, and then drops new ones.</summary>
-    private void Flush(AuditOutput output, ArrayBufferWriter<byte> buffer)
+    private void Write(AuditOutput output, ReadOnlySpan<byte> lines)
     {
-        for (var hasFailed = false; buffer.WrittenCount > 0; hasFailed = true)
+        for (var hasFailed = false; ; hasFailed = true)
         {
             try
             {
-                output.Write(buffer.WrittenSpan);
-                buffer.ResetWrittenCount();
+                output.Write(lines);
                 _firstWrite.TrySetResult(null);
+                return;
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
             {
@@ -134,10 +126,10 @@ internal sealed class AuditLog : IDisposable
         }
     }
 
-    private byte[] DescribeDrops(AuditBatch batch, DateTimeOffset since) =>
-        AuditLine.Format(new(AuditClass.Administration, "Audit", "Drop"), _options.Name, _time.GetUtcNow(), json =>
+    private ReadOnlySpan<byte> DescribeDrops(AuditBatch batch, DateTimeOffset since) =>
+        AuditLine.Format(new(AuditClass.Administration, "Audit/Drop"), _options.Name, _time.GetUtcNow(), json =>
         {
-            AuditLine.WriteTime(json, "since"u8, since);
+            AuditLine.WriteTime(json, JsonEncodedText.Encode("since"), since);
             json.WriteStartObject("dropped"u8);
             foreach (var kind in Enum.GetValues<AuditClass>())
                 json.WriteNumber(AuditLine.NameOf(kind), batch.Dropped[(int)kind]);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Buffers;
+
 namespace Raft.Server.Auditing;
 
 /// <summary>
@@ -19,7 +21,7 @@ internal sealed class AuditQueue(TimeProvider time)
 
     /// <summary>Returns false if the line is dropped. It never waits for the destination.</summary>
     /// <param name="room">The class whose room the line takes.</param>
-    public bool TryAdd(byte[] line, AuditClass kind, AuditClass room)
+    public bool TryAdd(ReadOnlySpan<byte> line, AuditClass kind, AuditClass room)
     {
         lock (_monitor)
         {
@@ -34,7 +36,7 @@ internal sealed class AuditQueue(TimeProvider time)
 
             _bytes[(int)room] += line.Length;
             _waiting.Bytes[(int)room] += line.Length;
-            _waiting.Lines.Add(line);
+            _waiting.Add(line);
             return true;
         }
     }
@@ -66,7 +68,9 @@ internal sealed class AuditQueue(TimeProvider time)
 /// <summary>Lines, and the number of lines that were dropped among them. The arrays have an element for each class.</summary>
 internal sealed class AuditBatch
 {
-    public List<byte[]> Lines { get; } = [];
+    private const int BlockBytes = 64 * 1024;
+
+    private readonly List<ArraySegment<byte>> _blocks = [];
 
     public long[] Bytes { get; } = new long[(int)AuditClass.Read + 1];
 
@@ -74,5 +78,25 @@ internal sealed class AuditBatch
 
     public DateTimeOffset? FirstDrop { get; set; }
 
-    public bool IsEmpty => Lines.Count == 0 && FirstDrop is null;
+    public bool IsEmpty => _blocks.Count == 0 && FirstDrop is null;
+
+    public void Add(ReadOnlySpan<byte> line)
+    {
+        if (_blocks is not [.., var last] || last.Count + line.Length > last.Array!.Length)
+            _blocks.Add(last = new(ArrayPool<byte>.Shared.Rent(Math.Max(BlockBytes, line.Length)), 0, 0));
+        line.CopyTo(last.Array.AsSpan(last.Count));
+        _blocks[^1] = new(last.Array!, 0, last.Count + line.Length);
+    }
+
+    /// <summary>Passes on the lines, a block of whole lines at a time, and releases their memory.</summary>
+    public void Drain(Action<ReadOnlySpan<byte>> write)
+    {
+        foreach (var block in _blocks)
+        {
+            write(block);
+            ArrayPool<byte>.Shared.Return(block.Array!);
+        }
+
+        _blocks.Clear();
+    }
 }

@@ -3,7 +3,7 @@
 using System.Text.Json;
 using Google.Protobuf;
 using Raft.Client.Reading;
-using Raft.KeyValue.Leases;
+using Raft.KeyValue;
 using Raft.KeyValue.Tenants;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.Etcd.Elections;

@@ -56,7 +56,7 @@ internal sealed class CallAudit(AuditLog log, MemberHost host, CallerAuthenticat
         if (log.Includes(kind))
         {
             var proof = callers.Describe(host.Running, context);
-            log.Add(new(kind, "Watch", "Create", result) { Caller = call.Caller, Proof = proof, Status = status, Request = request });
+            log.Add(new(kind, "Watch/Create", result) { Caller = call.Caller, Proof = proof, Status = status, Request = request });
         }
     }
 
@@ -101,7 +101,7 @@ internal sealed class CallAudit(AuditLog log, MemberHost host, CallerAuthenticat
 
         // The command has the exact key of a lock or an election.
         var response = call.Result.Response ?? call.Response;
-        log.Add(new(kind, call.Policy.Service, call.Policy.Name, result)
+        log.Add(new(kind, call.Policy.ShortName, result)
         {
             Caller = call.Caller,
             Proof = callers.Describe(host.Running, context),

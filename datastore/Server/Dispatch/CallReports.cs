@@ -2,6 +2,7 @@
 
 using System.Diagnostics;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Calls;
 using Raft.Server.Metrics;
 
@@ -14,7 +15,7 @@ internal sealed class CallReports(CallAccounting accounting, CallAudit audit, Ca
     public void Begin(Call call, HttpContext context)
     {
         if (audit.IsOn)
-            call.Caller.Certificate = context.Connection.ClientCertificate;
+            call.Caller.Certificate = context.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
         if (tracer.IsOn)
             call.Trace = (context.Request.Headers.TraceParent, context.Request.Headers.TraceState);
     }

@@ -43,7 +43,7 @@ internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, 
         if (call.Policy.Access is Access.User or Access.Root)
         {
             var member = host.Require();
-            if (call.Policy.Check == AccessCheck.AfterBarrier)
+            if (call.Policy.Check == CheckTime.AfterBarrier)
                 await member.Node.ReadBarrierAsync(call.Deadline);
             if (call.Policy.Access == Access.Root)
                 await callers.RequireRootAsync(member, context);
@@ -82,7 +82,7 @@ internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, 
             await AdmitAsync(context, request);
 
             // A stream that has yet to check its one request is logged by its service.
-            if (request is null || Call.Of(context).Policy.Check != AccessCheck.Later)
+            if (request is null || Call.Of(context).Policy.Check != CheckTime.Later)
                 audit.Open(context.GetHttpContext());
             await serve();
         }
@@ -96,6 +96,6 @@ internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, 
     {
         var call = Call.Of(context);
         Check(call, context.GetHttpContext(), request);
-        return call.Policy.Check == AccessCheck.Later ? default : AuthorizeAsync(context);
+        return call.Policy.Check == CheckTime.Later ? default : AuthorizeAsync(context);
     }
 }

@@ -22,7 +22,7 @@ internal enum Access
 }
 
 /// <summary>The moment at which <see cref="Access"/> is checked. Clients can observe it, so it is the same as in etcd.</summary>
-internal enum AccessCheck
+internal enum CheckTime
 {
     /// <summary>Before the service runs, with this member's copy of the users.</summary>
     OnArrival,
@@ -73,13 +73,16 @@ internal enum MethodTraits
 
 /// <summary>A row of the <see cref="MethodTable"/>. It is also the metadata of the method's endpoint.</summary>
 internal sealed record MethodPolicy(
-    string Name, MethodKind Kind, Access Access, AccessCheck Check, SessionUse Sessions, MethodTraits Traits = MethodTraits.None)
+    string Name, MethodKind Kind, Access Access, CheckTime Check, SessionUse Sessions, MethodTraits Traits = MethodTraits.None)
 {
     /// <summary>The policy of requests that call no method, such as health probes.</summary>
-    public static MethodPolicy PlainHttp { get; } = new("", MethodKind.Read, Access.Anyone, AccessCheck.OnArrival, SessionUse.Ignored);
+    public static MethodPolicy PlainHttp { get; } = new("", MethodKind.Read, Access.Anyone, CheckTime.OnArrival, SessionUse.Ignored);
 
     /// <summary>The full name of the service.</summary>
     public string Service { get; init; } = "";
+
+    /// <summary>The method with the last part of its service, such as <c>KV/Put</c>.</summary>
+    public string ShortName { get; init; } = "";
 
     public bool Has(MethodTraits trait) => (Traits & trait) != MethodTraits.None;
 }

@@ -2,7 +2,7 @@
 
 using System.Collections.Frozen;
 using static Raft.Server.Rpc.Access;
-using static Raft.Server.Rpc.AccessCheck;
+using static Raft.Server.Rpc.CheckTime;
 using static Raft.Server.Rpc.MethodKind;
 using static Raft.Server.Rpc.MethodTraits;
 using static Raft.Server.Rpc.SessionUse;
@@ -134,5 +134,5 @@ internal static class MethodTable
         ?? throw new InvalidOperationException($"The method {service}/{name} has no row in the {nameof(MethodTable)}.");
 
     private static IEnumerable<MethodPolicy> Service(string name, params MethodPolicy[] methods) =>
-        methods.Select(method => method with { Service = name });
+        methods.Select(method => method with { Service = name, ShortName = $"{name.Split('.')[^1]}/{method.Name}" });
 }

@@ -28,7 +28,7 @@ public sealed class SharedAddressTests
         var (greedy, modest) = await EnableAuthenticationAsync(new(channel));
         var all = new RangeRequest { Key = ByteString.CopyFromUtf8("a"), RangeEnd = ByteString.CopyFromUtf8("b") };
 
-        // Nobody reads these lists, so each one keeps the memory of a part until it is reset after 31 seconds.
+        // These lists are not read, so each one keeps the memory of a part until it is reset after 31 seconds.
         var unread = Enumerable.Range(0, 60).Select(_ => new KV.KVClient(greedyChannel).RangeStream(all, greedy, null, Stop)).ToList();
         var responses = server.Application.Services.GetRequiredService<ResponseBudget>();
         await Until.TrueAsync("the lists have filled their share", () => responses.ReservedBytes > 4 << 20);

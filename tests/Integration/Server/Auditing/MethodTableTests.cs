@@ -45,8 +45,8 @@ public sealed class MethodTableTests : IDisposable
             foreach (var method in Methods)
             {
                 var calls = await caller.CallAsync(method);
-                expected.AddRange(calls.Select(_ => $"{method.Kind.ToString().ToLowerInvariant()} {NameOf(method)}"));
-                expected.AddRange(calls.Where(_ => NameOf(method) == "Watch/Watch").Select(_ => "read Watch/Create"));
+                expected.AddRange(calls.Select(_ => $"{method.Kind.ToString().ToLowerInvariant()} {method.ShortName}"));
+                expected.AddRange(calls.Where(_ => method.ShortName == "Watch/Watch").Select(_ => "read Watch/Create"));
             }
         }
 
@@ -64,7 +64,7 @@ public sealed class MethodTableTests : IDisposable
             await EnableAuthenticationAsync(server.ClientUrl);
             using var caller = new MethodCaller(server.ClientUrl, server.PeerUrl);
             foreach (var method in Methods.Where(method => method.Access is Access.User or Access.Root || method.Name == "Authenticate"))
-                expected.AddRange((await caller.CallAsync(method)).Select(_ => NameOf(method).Replace("Watch/Watch", "Watch/Create")));
+                expected.AddRange((await caller.CallAsync(method)).Select(_ => method.ShortName.Replace("Watch/Watch", "Watch/Create")));
         }
 
         var denials = _log.Lines.Where(line => (string?)line["audit"] == "denial").ToList();
@@ -111,7 +111,7 @@ public sealed class MethodTableTests : IDisposable
         {
             Assert.All(await caller.CallAsync(method), error => Assert.True(
                 error.Contains(NodeError.NotForLearner.Message, StringComparison.Ordinal) != method.Has(MethodTraits.OnLearner),
-                $"{NameOf(method)}: {error}"));
+                $"{method.ShortName}: {error}"));
         }
     }
 
@@ -129,13 +129,11 @@ public sealed class MethodTableTests : IDisposable
         {
             var refusal = method.Name == "LeaseKeepAlive" ? NodeError.RenewalsStopped.Message : StandbyErrors.Frozen.Message;
             Assert.All(await caller.CallAsync(method), error => Assert.True(
-                error.Contains(refusal, StringComparison.Ordinal) == method.Has(MethodTraits.NotOnStandby), $"{NameOf(method)}: {error}"));
+                error.Contains(refusal, StringComparison.Ordinal) == method.Has(MethodTraits.NotOnStandby), $"{method.ShortName}: {error}"));
         }
 
         Assert.Equal("Freeze", (string?)(await _log.AwaitAsync("Standby/Change"))["target"]!["action"]);
     }
-
-    private static string NameOf(MethodPolicy method) => $"{method.Service.Split('.')[^1]}/{method.Name}";
 
     /// <summary>Returns the token of root.</summary>
     private static async Task<string> EnableAuthenticationAsync(string url)

@@ -91,9 +91,9 @@ public sealed class ReadBarrierTests
     [InlineData(2)]
     public void A_read_without_a_quorum_ends_when_its_caller_leaves(ulong id)
     {
-        var (cluster, caller) = (new TestCluster().Elect(), new Caller());
+        var (cluster, caller) = (new TestCluster().Elect(), new FakeCaller());
         cluster.Network.Drops = static _ => true;
-        var (read, other) = (cluster[id].Node.ReadBarrierAsync(caller), cluster[id].Node.ReadBarrierAsync(new Caller()));
+        var (read, other) = (cluster[id].Node.ReadBarrierAsync(caller), cluster[id].Node.ReadBarrierAsync(new FakeCaller()));
         cluster.Tick();
 
         caller.HasLeft = true;

@@ -83,7 +83,7 @@ public sealed class SpaceGateTests
     [Fact]
     public void A_held_write_is_dropped_once_its_caller_has_left_but_one_in_the_log_is_applied()
     {
-        var (cluster, caller) = (new TestCluster(), new Caller());
+        var (cluster, caller) = (new TestCluster(), new FakeCaller());
         Task<CommandResult> Put(string key) =>
             cluster[1].Node.ProposeAsync(new Command { Put = new() { Key = ByteString.CopyFromUtf8(key) } }, caller: caller);
         var held = Put("held");

@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Raft.KeyValue.Layout;
 
-namespace Raft.KeyValue.Leases;
+namespace Raft.KeyValue;
 
 /// <summary>The keys that a revocation, or one batch of it, has deleted. No response contains them.</summary>
 /// <param name="First">The first few keys, in order.</param>

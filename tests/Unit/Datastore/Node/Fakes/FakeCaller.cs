@@ -4,7 +4,7 @@ using Raft.Node.Ports;
 
 namespace Raft.Node.Tests.Fakes;
 
-internal sealed class Caller : ICaller
+internal sealed class FakeCaller : ICaller
 {
     public bool HasLeft { get; set; }
 }
