@@ -234,4 +234,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         190, LogLevel.Error, "Cannot write the audit log to '{Output}'; its lines wait, and are dropped when they no longer fit: {Error}")]
     public static partial void AuditOutputFailed(this ILogger logger, string output, string error);
+
+    [LoggerMessage(191, LogLevel.Error, "Stopping although '{Output}' has not taken the last lines of the audit log; they are lost")]
+    public static partial void AuditLinesLost(this ILogger logger, string output);
 }

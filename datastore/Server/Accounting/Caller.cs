@@ -56,5 +56,5 @@ internal readonly record struct MemoryShare(string? User, IPAddress? Address);
 /// <summary>How a caller has shown who it is.</summary>
 /// <param name="User">Null if that is unknown.</param>
 /// <param name="Means"><c>password</c>, <c>token</c>, <c>certificate</c> or <c>none</c>.</param>
-/// <param name="OtherCertificate">The common name of a certificate that was presented in addition to a password or a token.</param>
+/// <param name="OtherCertificate">The common name of a certificate that was presented, but has not identified the user.</param>
 internal readonly record struct CallerProof(string? User, string Means, string? OtherCertificate = null);

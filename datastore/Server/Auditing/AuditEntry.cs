@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue;
+using Raft.KeyValue.Auth;
 using Raft.Server.Accounting;
 
 namespace Raft.Server.Auditing;
@@ -41,6 +42,9 @@ internal sealed record AuditEntry(AuditClass Class, string Method, AuditResult R
     public Caller? Caller { get; init; }
 
     public CallerProof Proof { get; init; }
+
+    /// <summary>The users that exist.</summary>
+    public AuthState? Auth { get; init; }
 
     public Status Status { get; init; }
 

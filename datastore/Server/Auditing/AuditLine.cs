@@ -44,7 +44,7 @@ internal static class AuditLine
 
         WriteEffect(json, entry);
         AuditedKeys.Write(json, entry);
-        AuditedTarget.Write(json, entry.Request, entry.Response);
+        AuditedTarget.Write(json, entry);
         writeRest?.Invoke(json);
         json.WriteEndObject();
         json.Flush();

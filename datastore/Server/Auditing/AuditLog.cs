@@ -84,7 +84,8 @@ internal sealed class AuditLog : IDisposable
     {
         AddEvent("Stop");
         _queue.Close();
-        _writer?.Join(Patience);
+        if (_writer?.Join(Patience) == false)
+            _logger.AuditLinesLost(_options.Audit.Output);
     }
 
     private Counter[] CreateCounters(string name, string help)

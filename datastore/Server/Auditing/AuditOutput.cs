@@ -1,10 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Microsoft.Win32.SafeHandles;
+
 namespace Raft.Server.Auditing;
 
 /// <summary>The destination of the audit log. Any method can block. Not thread-safe.</summary>
 internal sealed class AuditOutput(string name) : IDisposable
 {
+    private readonly int _descriptor = name switch
+    {
+        "stdout" or "default" or "/dev/stdout" or "-" => 1,
+        "stderr" or "systemd/journal" or "/dev/stderr" => 2,
+        _ => 0,
+    };
+
     private Stream? _stream;
 
     /// <summary>Appends whole lines. A file is opened for each call, so that logrotate can rename it without a signal.</summary>
@@ -15,17 +24,17 @@ internal sealed class AuditOutput(string name) : IDisposable
         {
             switch (_stream ??= Open())
             {
+                case var console when _descriptor > 0:
+                    // The log writes a message in pieces, and holds this lock meanwhile.
+                    lock (Console.Out)
+                        console.Write(lines);
+                    break;
                 case FileStream { CanSeek: true } file:
                     Append(file, lines);
                     Dispose();
                     break;
-                case FileStream pipe:
+                case var pipe:
                     pipe.Write(lines); // it stays open, because its reader would take a close for the end
-                    break;
-                default:
-                    // The log writes a message in pieces, and holds this lock meanwhile.
-                    lock (Console.Out)
-                        _stream.Write(lines);
                     break;
             }
         }
@@ -56,12 +65,17 @@ internal sealed class AuditOutput(string name) : IDisposable
         }
     }
 
+    /// <summary>The console's stream ignores that the reader of a pipe has left. A file needs it, because it shares the position.</summary>
+    private Stream OpenConsole() =>
+        !OperatingSystem.IsWindows() && new FileStream(new SafeFileHandle(_descriptor, ownsHandle: false), FileAccess.Write, 0)
+            is { CanSeek: false } pipe ? pipe
+        : _descriptor == 1 ? Console.OpenStandardOutput()
+        : Console.OpenStandardError();
+
     private Stream Open()
     {
-        if (name is "stdout" or "/dev/stdout" or "-")
-            return Console.OpenStandardOutput();
-        if (name is "stderr" or "/dev/stderr")
-            return Console.OpenStandardError();
+        if (_descriptor > 0)
+            return OpenConsole();
 
         var options = new FileStreamOptions
         {

@@ -17,8 +17,9 @@ namespace Raft.Server.Auditing;
 /// </summary>
 internal static class AuditedTarget
 {
-    public static void Write(Utf8JsonWriter json, IMessage? request, IMessage? response)
+    public static void Write(Utf8JsonWriter json, AuditEntry entry)
     {
+        var (request, response) = (entry.Request, entry.Response);
         AuditLine.WriteId(json, "lease"u8, unchecked((ulong)LeaseOf(request)));
         if (request is PutRequest or RangeRequest or TxnRequest || FieldsOf(request, response) is not [_, ..] fields)
             return;
@@ -29,6 +30,8 @@ internal static class AuditedTarget
             var utf8Name = System.Text.Encoding.ASCII.GetBytes(name);
             switch (value)
             {
+                // People also type NAME:PASSWORD where only a name belongs.
+                case string user when name == "user" && entry.Result != AuditResult.Ok && entry.Auth?.FindUser(user) is null: break;
                 case bool flag: json.WriteBoolean(name, flag); break;
                 case long number: json.WriteNumber(name, number); break;
                 case ulong id: AuditLine.WriteId(json, utf8Name, id); break;

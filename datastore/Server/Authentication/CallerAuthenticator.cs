@@ -99,10 +99,16 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
         var call = Call.Of(context);
         var auth = member?.Node.Store.Auth;
         var certified = call.Caller.Certificate is { } certificate ? _commonNames.GetValue(certificate, CommonName.Of) : null;
-        return call.Request is AuthenticateRequest login ? new(auth?.FindUser(login.Name)?.Name, "password", certified)
-            : (call.Caller.User is not null || auth is { IsEnabled: true }) && FindCredentials(context) is not null
-                ? new(call.Caller.User ?? FindUser(member, context), "token", certified)
-            : new(certified, certified is null ? "none" : "certificate");
+        if (call.Request is AuthenticateRequest login)
+        {
+            return new(auth?.FindUser(login.Name)?.Name, "password", certified);
+        }
+
+        var hasUsers = call.Policy.Access != Access.Peer && (call.Caller.User is not null || auth is { IsEnabled: true });
+        var user = hasUsers ? call.Caller.User ?? FindUser(member, context) : certified;
+        return hasUsers && FindCredentials(context) is not null ? new(user, "token", certified)
+            : user is null ? new(null, "none", certified)
+            : new(user, "certificate");
     }
 
     /// <summary>Returns the token with which the caller logs in, or null.</summary>

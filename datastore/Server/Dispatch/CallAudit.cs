@@ -105,11 +105,12 @@ internal sealed class CallAudit(AuditLog log, MemberHost host, CallerAuthenticat
         {
             Caller = call.Caller,
             Proof = callers.Describe(host.Running, context),
+            Auth = host.Running?.Node.Store.Auth,
             Status = status,
             Request = call.Command?.Txn ?? call.Request,
             Response = response,
             Revoked = call.Result.Revoked,
-            Revision = ResponseFacts.RevisionOf(response),
+            Revision = ResponseFacts.RevisionOf(response) is > 0 and var revision ? revision : ResponseFacts.RevisionOf(call.Response),
             HasChanged = HasChanged(call),
         });
     }

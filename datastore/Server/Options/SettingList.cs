@@ -333,8 +333,8 @@ internal static class SettingList
             (o, v) => o with { Audit = o.Audit with { Level = Choice<AuditLevel>(v) } }),
         new(
             "audit-output", "stdout", "Destination of the audit log: stdout, stderr, or the path of a file, which logrotate may rename.",
-            (o, v) => o.Audit.Level == AuditLevel.Off && v != "stdout"
-                ? o.WithNotice("--audit-output has no effect without --audit-level")
+            (o, v) => Names(v).Length > 1 ? throw new SettingException($"invalid list '{v}': expected one destination")
+                : o.Audit.Level == AuditLevel.Off && v != "stdout" ? o.WithNotice("--audit-output has no effect without --audit-level")
                 : o with { Audit = o.Audit with { Output = v } }),
         .. TracingSettings.All,
         .. EtcdOnlySettings.All,

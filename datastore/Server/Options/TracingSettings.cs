@@ -23,7 +23,8 @@ internal sealed record TracingSettings
     public static IReadOnlyList<Setting> All { get; } =
     [
         Create(
-            "enable-distributed-tracing", "false", "Send traces of sampled calls to an OpenTelemetry collector.",
+            "enable-distributed-tracing", "false",
+            "Send traces of sampled calls to an OpenTelemetry collector. An invalid value in a flag for traces only causes a warning.",
             (t, v) => t with { IsEnabled = SettingValues.Flag(v) }),
         Create(
             "distributed-tracing-address", "localhost:4317", "The collector's address for OTLP over gRPC: HOST:PORT, or an https URL.",

@@ -14,6 +14,7 @@ namespace Raft.Server.Services;
 internal sealed class Proposer(CallerAuthenticator callers, WriteGate writes)
 {
     /// <summary>Returns the state machine's response. Its header has only the revision.</summary>
+    /// <typeparam name="TResponse">Use <see cref="IMessage"/> for a command whose response the leader does not forward.</typeparam>
     /// <exception cref="RpcException">The command was rejected.</exception>
     public async Task<TResponse> ProposeAsync<TResponse>(RunningMember member, Command command, ServerCallContext context)
         where TResponse : class, IMessage

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.V1;
 using Raft.Server.Accounting;
@@ -40,7 +41,7 @@ internal sealed class TenantsService(
     {
         var member = host.Require();
         var quota = request.Quota ?? throw new RpcException(new(StatusCode.InvalidArgument, "raftserver: the request has no quota"));
-        await proposer.ProposeAsync<SetQuotaResponse>(member, new() { SetQuota = quota }, context);
+        await proposer.ProposeAsync<IMessage>(member, new() { SetQuota = quota }, context);
         return new() { Header = member.CompleteHeader(null) };
     }
 

@@ -3,11 +3,9 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Google.Protobuf;
 using k8s.Autorest;
 using k8s.Models;
 using Raft.Client.Commands;
-using Raft.Client.Reading;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Objects;
 using Raft.Operator.Plugin.Runtime;
@@ -60,8 +58,8 @@ internal static class AuditCommand
         Keys = (call.Get(Prefix), call.Get(Key)) switch
         {
             ({ }, { }) => throw new PluginException("use only one of --prefix and --key"),
-            ({ } prefix, _) => KeyInterval.FromPrefix(prefix),
-            (_, { } key) => new(ByteString.CopyFromUtf8(key), KeyInterval.After(ByteString.CopyFromUtf8(key))),
+            ({ } prefix, _) => AuditFilter.ParseKeys(prefix, isPrefix: true),
+            (_, { } key) => AuditFilter.ParseKeys(key, isPrefix: false),
             _ => null,
         },
         User = call.Get(User),
@@ -112,7 +110,7 @@ internal static class AuditCommand
         else
             Terminal.Table(["TIME", "MEMBER", "USER", "ADDRESS", "METHOD", "RESULT", "REVISION", "DETAILS"], lines.Select(ToRow));
         if (matches > lines.Count)
-            Console.WriteLine($"{matches - lines.Count} older lines also match; raise --limit.");
+            Console.WriteLine($"These are {lines.Count} of {matches} matching lines; raise --limit for older ones.");
         var each = string.Join(", ", members.Select(static member => $"{member.Name}: {TimeText.Format(member.CoveredSince)}"));
         Console.WriteLine(since is null
             ? $"Not every member has a log. They start at: {each}."

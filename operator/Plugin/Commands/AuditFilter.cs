@@ -2,6 +2,7 @@
 
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Google.Protobuf;
 using Raft.Client.Reading;
 using Raft.Operator.Plugin.Runtime;
 using Raft.Protocol;
@@ -21,6 +22,15 @@ internal sealed record AuditFilter
 
     /// <summary>Selects the calls that have created these revisions, and not those that have merely seen them.</summary>
     public (long First, long Last)? Revisions { get; init; }
+
+    /// <summary>Parses a key or a prefix, in which bytes may be escaped as in the log.</summary>
+    public static KeyInterval ParseKeys(string text, bool isPrefix)
+    {
+        var key = ByteString.CopyFrom(AuditText.Parse(text).Bytes);
+        return new(key, !isPrefix ? KeyInterval.After(key)
+            : key.Span.TrimEnd(byte.MaxValue) is [.. var start, var last] ? ByteString.CopyFrom([.. start, (byte)(last + 1)])
+            : KeyInterval.All.End);
+    }
 
     /// <summary>Parses one revision, or a range as <c>history</c> prints it.</summary>
     public static (long First, long Last) ParseRevisions(string text) => Array.ConvertAll(text.Split('-'), ParseNumber) switch

@@ -50,7 +50,7 @@ internal sealed class MemberAudit(string name, AuditFilter filter, int limit)
             {
                 CoveredSince = earlier;
                 if (wasRunning && !(time < filter.Since))
-                    Gaps.Add($"{name} was killed before {TimeText.Format(time)}, and may have lost its last lines");
+                    Gaps.Add($"{name} has no stop before its start at {TimeText.Format(time)}, so lines may be missing");
             }
 
             Add(line);

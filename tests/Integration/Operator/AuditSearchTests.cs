@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Text.Json.Nodes;
-using Raft.Client.Reading;
 using Raft.Operator.Plugin.Commands;
 
 namespace Raft.Operator.Host.Tests;
@@ -24,7 +23,7 @@ public sealed class AuditSearchTests
         var line = JsonNode.Parse(Line(0, "KV/DeleteRange").Split(' ', 2)[1])!;
         line["keys"] = new JsonArray(new JsonObject { ["key"] = key, ["end"] = end });
 
-        Assert.Equal(expected, new AuditFilter { Keys = KeyInterval.FromPrefix("/a/") }.Matches(line));
+        Assert.Equal(expected, new AuditFilter { Keys = AuditFilter.ParseKeys(@"/a\x2f", isPrefix: true) }.Matches(line));
     }
 
     [Fact]

@@ -69,6 +69,45 @@ public sealed class AuditOutputTests : IDisposable
     }
 
     [Fact]
+    public async Task A_member_notices_that_the_reader_of_its_output_has_left_and_reports_the_lost_lines_when_it_stops()
+    {
+        var launcher = $"{_log.Path}.sh";
+        await File.WriteAllTextAsync(launcher, $"""exec "{ServerProgram.Raft.Path}" "$@" > >(true)""");
+        await using var member = ChildProcess.Start("bash",
+        [
+            launcher, $"--data-dir={_log.Path}.data", "--audit-level=all", "--log-outputs=stderr",
+            $"--listen-client-urls=http://127.0.0.1:{FreePort.Take()}", $"--listen-peer-urls=http://127.0.0.1:{FreePort.Take()}",
+        ]);
+        await Until.TrueAsync("it serves", () => member.Output.Contains("Listening on", StringComparison.Ordinal));
+
+        Assert.Equal(0, await member.TerminateAsync());
+
+        Assert.Contains("has not taken the last lines of the audit log", member.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Needs", "programs")]
+    public async Task The_commands_of_the_guide_find_a_deletion_in_rotated_files()
+    {
+        var folder = Path.GetDirectoryName(_log.Path)!;
+        Directory.CreateDirectory($"{folder}/a");
+        await using var cluster = await LocalCluster.StartAsync(size: 1, "--audit-level=writes", $"--audit-output={folder}/a/audit.log");
+        var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
+        foreach (var key in new[] { "/demo/a", "/demo/b", "/demo/c" })
+            await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8(key) });
+        await kv.DeleteRangeAsync(new() { Key = ByteString.CopyFromUtf8("/demo/b") });
+        await kv.DeleteRangeAsync(new() { Key = ByteString.CopyFromUtf8("/demo/"), RangeEnd = ByteString.CopyFrom([.. "/demo/"u8, 0xff]) });
+        await cluster.Members[0].Process!.TerminateAsync();
+
+        var commands = (await File.ReadAllTextAsync(Repository.Find("docs/how-to/audit.md"))).Split("```")
+            .Where(block => block.StartsWith("sh\nzcat", StringComparison.Ordinal)).Select(block => block[3..]);
+        await using var shell = ChildProcess.Start("bash", ["-ec", $"cd {folder}; gzip a/audit.log\n{string.Concat(commands)}"]);
+
+        Assert.Equal(0, await shell.WaitForExitAsync());
+        Assert.Equal([6, 6], shell.Output.Trim().Split('\n').Select(line => (int)JsonNode.Parse(line)!["revision"]!));
+    }
+
+    [Fact]
     public async Task A_missing_folder_prevents_the_start()
     {
         var (code, output) = await ServerCommand.RunAsync(

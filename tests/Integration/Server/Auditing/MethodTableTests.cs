@@ -2,6 +2,7 @@
 
 using System.Text;
 using Google.Protobuf;
+using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.KeyValue.Standby;
 using Raft.Node;
@@ -84,6 +85,8 @@ public sealed class MethodTableTests : IDisposable
         using var http = new HttpClient();
 
         await Record.ExceptionAsync(() => auth.AuthenticateAsync(new() { Name = Password, Password = "root" }).ResponseAsync);
+        Metadata root = [new("token", caller.Token)];
+        await Record.ExceptionAsync(() => auth.UserChangePasswordAsync(new() { Name = $"root:{Password}" }, root).ResponseAsync);
         await http.PostAsync($"{member.ClientUrl}/v3/kv/put", new StringContent($$"""{"key":"YQ==","lease":"{{MethodCaller.Secret}}"}"""));
         foreach (var method in Methods.Where(method => method.Name != "AuthDisable"))
             await caller.CallAsync(method);
