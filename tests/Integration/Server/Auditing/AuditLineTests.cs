@@ -125,7 +125,8 @@ public sealed class AuditLineTests : IDisposable
         await _log.AwaitAsync("Auth/Authenticate", line => line["user"] is not null);
         Assert.Equal(
             ["ok holder certificate ", "denied  password holder", "denied root password holder"],
-            _log.Lines[^3..].Select(line => Fields(line, "result user auth certificate")));
+            _log.Lines.Where(line => (string?)line["method"] is "Auth/UserAdd" or "Auth/Authenticate")
+                .Select(line => Fields(line, "result user auth certificate")));
     }
 
     [Fact]
