@@ -60,6 +60,7 @@ internal static class ServerApplication
         builder.WebHost.UseSockets(sockets =>
         {
             sockets.MaxReadBufferSize = options.Memory.SocketBufferBytes;
+            sockets.Backlog = ushort.MaxValue; // the kernel applies its own maximum
             sockets.CreateBoundListenSocket = ConnectionSetup.CreateListenSocket;
         });
         builder.WebHost.ConfigureKestrel(
@@ -129,6 +130,7 @@ internal static class ServerApplication
         services.AddSingleton<SocketTransportFactory>();
         services.AddSingleton<ConnectionLimiter>();
         services.AddSingleton<IConnectionListenerFactory>(static provider => provider.GetRequiredService<ConnectionLimiter>());
+        services.AddSingleton(new HandshakeTurns());
         services.AddSingleton<ClientRedirection>();
         services.AddHostedService(static provider => provider.GetRequiredService<ClientRedirection>());
         services.AddSingleton<ErrorConverter>();

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -80,11 +81,20 @@ internal static class ConnectionSetup
     /// <summary>
     /// Enables TLS and sends <c>close_notify</c> before closing a connection. Clients report an error if this alert is missing.
     /// </summary>
-    public static void UseTls(this ListenOptions listen, Func<SslServerAuthenticationOptions> options)
+    /// <param name="turns">Null if handshakes never wait for each other.</param>
+    public static void UseTls(this ListenOptions listen, Func<SslServerAuthenticationOptions> options, HandshakeTurns? turns)
     {
-        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(options()) });
+        var tls = new TlsHandshakeCallbackOptions { OnConnection = _ => new(options()) };
+        if (turns is not null)
+        {
+            tls.HandshakeTimeout = TimeSpan.FromDays(1); // it includes the wait for a turn, and cannot be turned off
+            listen.Use(next => connection => ShakeHandsInTurnsAsync(connection, next, turns));
+        }
+
+        listen.UseHttps(tls);
         listen.Use(next => async connection =>
         {
+            connection.Features.Get<HandshakeInput>()?.EndHandshake();
             try
             {
                 await next(connection);
@@ -97,13 +107,29 @@ internal static class ConnectionSetup
     }
 
     /// <summary>Serves connections with and without TLS on one port.</summary>
-    public static void UseOptionalTls(this ListenOptions listen, Func<SslServerAuthenticationOptions> options)
+    public static void UseOptionalTls(this ListenOptions listen, Func<SslServerAuthenticationOptions> options, HandshakeTurns? turns)
     {
         // Kestrel builds the middleware from the last to the first, so the plain path is known when the first one is built.
         ConnectionDelegate? plain = null;
         listen.Use(tls => connection => HttpPreface.DetectAsync(connection, plain!, tls));
-        listen.UseTls(options);
+        listen.UseTls(options, turns);
         listen.Use(next => plain = next);
+    }
+
+    private static async Task ShakeHandsInTurnsAsync(ConnectionContext connection, ConnectionDelegate tls, HandshakeTurns turns)
+    {
+        var closing = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
+        var input = new HandshakeInput(connection.Transport, turns, TimeProvider.System, closing);
+        connection.Transport = input;
+        connection.Features.Set(input);
+        try
+        {
+            await tls(connection);
+        }
+        finally
+        {
+            input.EndHandshake();
+        }
     }
 
     private static async Task AnnounceEndAsync(SslStream stream)

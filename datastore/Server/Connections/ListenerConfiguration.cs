@@ -57,18 +57,20 @@ internal static class ListenerConfiguration
             var limit = kestrel.ApplicationServices.GetRequiredService<ConnectionLimiter>().Limit(listen, listener, url.Scheme == "https");
             listen.UseGracefulClose();
             listen.Mark(listener);
+            HandshakeTurns? turns = null; // peers and probes never wait behind clients
             if (listener is Listeners.Client or Listeners.ClientHttp)
             {
+                turns = kestrel.ApplicationServices.GetRequiredService<HandshakeTurns>();
                 kestrel.ApplicationServices.GetRequiredService<ClientRedirection>().Track(listen);
             }
 
             if (alsoServesHttp)
             {
-                listen.UseOptionalTls(() => certificates!.ForServer(protocols));
+                listen.UseOptionalTls(() => certificates!.ForServer(protocols), turns);
             }
             else if (url.Scheme == "https")
             {
-                listen.UseTls(() => certificates!.ForServer(protocols));
+                listen.UseTls(() => certificates!.ForServer(protocols), turns);
             }
 
             if (listener == Listeners.Peer)
