@@ -38,6 +38,9 @@ public sealed class TrustedAuthorities(X509Certificate2Collection authorities, s
     public static X509ChainPolicy CreateSystemPolicy() =>
         new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck };
 
+    /// <summary>Trusts nothing, so that the chain which the platform builds in each handshake costs little.</summary>
+    public static X509ChainPolicy CreateEmptyPolicy() => CreatePolicy([]);
+
     /// <summary>Makes a client accept only servers with a certificate from these CAs. A failed handshake then names the reason.</summary>
     public SslClientAuthenticationOptions ApplyTo(SslClientAuthenticationOptions options)
     {

@@ -9,10 +9,20 @@ namespace Raft.Server.Tls;
 /// <summary>Verifies the other side's certificate. Each method returns the reason for a refusal, or null.</summary>
 internal sealed class CertificateCheck(TlsFiles files, TrustedAuthorities authorities, RevocationLists revoked)
 {
-    public string? CheckClient(X509Certificate2? certificate, X509Chain? presented) =>
-        !files.DemandsCertificate || (files.IsCertificateOptional && certificate is null)
-            ? null
-            : Check(certificate, presented, TrustedAuthorities.ForClients);
+    /// <summary>A changed file creates a new check, and the client and peer ports each have their own.</summary>
+    private readonly AcceptedChains _clients = new(TimeProvider.System);
+
+    public string? CheckClient(X509Certificate2? certificate, X509Chain? presented) => certificate switch
+    {
+        _ when !files.DemandsCertificate || (files.IsCertificateOptional && certificate is null) => null,
+        null => authorities.Check(certificate, presented, TrustedAuthorities.ForClients),
+        _ => _clients.Check([certificate, .. presented?.ChainPolicy.ExtraStore ?? []], use => authorities.Check(
+            certificate, presented, TrustedAuthorities.ForClients, link =>
+            {
+                use(link);
+                return FindRevocation(link);
+            })) ?? CheckName(certificate),
+    };
 
     /// <summary>As in etcd, a peer's server certificate is subject to the same restrictions as its client certificate.</summary>
     public string? CheckServer(X509Certificate2? certificate, X509Chain? presented, string host, SslPolicyErrors errors) => files switch
@@ -22,12 +32,11 @@ internal sealed class CertificateCheck(TlsFiles files, TrustedAuthorities author
         { TrustedCaFile: "" } => errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateNameMismatch
             ? null
             : "the system does not trust it; set --peer-trusted-ca-file",
-        _ => Check(certificate, presented, TrustedAuthorities.ForServers),
+        _ => authorities.Check(certificate, presented, TrustedAuthorities.ForServers, FindRevocation) ?? CheckName(certificate!),
     };
 
-    private string? Check(X509Certificate2? certificate, X509Chain? presented, string use) =>
-        authorities.Check(certificate, presented, use, FindRevocation)
-        ?? (files.Allowed.Permits(certificate!) ? null : "its name is not on the allowlist");
+    private string? CheckName(X509Certificate2 certificate) =>
+        files.Allowed.Permits(certificate) ? null : "its name is not on the allowlist";
 
     private string? FindRevocation(X509Certificate2 certificate) =>
         revoked.Contains(certificate) ? $"{files.RevocationListFile} lists the serial number {certificate.SerialNumber} as revoked" : null;

@@ -52,7 +52,7 @@ internal sealed class CertificateFiles
         {
             ServerCertificateContext = current.Certificate,
             ClientCertificateRequired = _files.DemandsCertificate,
-            CertificateChainPolicy = TrustedAuthorities.CreateSystemPolicy(),
+            CertificateChainPolicy = TrustedAuthorities.CreateEmptyPolicy(),
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
                 _refusals.Accepts(certificate, current.Check.CheckClient(certificate as X509Certificate2, chain)),
             AllowTlsResume = false,
