@@ -11,7 +11,8 @@ namespace Raft.Server.Admission;
 /// <param name="queueWork">Adds an action to the end of the thread pool's queue.</param>
 internal sealed class WakeUpQueue(Action<Action> queueWork)
 {
-    public const int GroupSize = 64;
+    /// <summary>Enough to occupy the pool. A write passes through its queue about ten times, each time behind one group.</summary>
+    public static readonly int GroupSize = 2 * Environment.ProcessorCount;
 
     private readonly Lock _lock = new();
     private readonly Queue<Signal> _deferred = [];

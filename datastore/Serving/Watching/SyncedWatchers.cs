@@ -22,11 +22,17 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
     /// <summary>The number of events that have been staged since the last flush.</summary>
     private int _staged;
 
+    /// <summary>The most watchers that one event has matched since the last flush.</summary>
+    private int _widestMatch;
+
     /// <summary>The revision up to which events have been dispatched.</summary>
     public long Revision { get; private set; } = revision;
 
     /// <summary>The number of events that have been dispatched to watchers since startup.</summary>
     public long EventsSent { get; private set; }
+
+    /// <summary>About the most channels that one event of the latest dispatch has reached.</summary>
+    public int FanOut { get; private set; }
 
     /// <summary>Adds a watcher that has received all events up to a revision.</summary>
     /// <returns>False if the watcher has missed events that have already been dispatched to the synced watchers.</returns>
@@ -52,6 +58,7 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
     /// <summary>Queues each event for all matching watchers.</summary>
     public void Dispatch(IReadOnlyList<PublishedBatch> batches)
     {
+        FanOut = 0;
         foreach (var (events, revision, view) in batches)
         {
             for (var i = 0; i < events.Count; i++)
@@ -79,6 +86,7 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
         _index.Find(change.Key, change.Revision, change.Type == Event.Types.EventType.Delete, _found);
         if (_found.Count == first)
             return;
+        _widestMatch = Math.Max(_widestMatch, _found.Count - first);
         _matches.Add((new EncodedEvent(change, view), first.._found.Count));
         if (_found.Count <= limits.MatchesMax)
             return;
@@ -140,7 +148,8 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
     {
         foreach (var channel in _receivers)
             channel.Flush(channel.NewEvents);
+        FanOut = Math.Max(FanOut, Math.Min(_widestMatch, _receivers.Count));
         _receivers.Clear();
-        _staged = 0;
+        (_staged, _widestMatch) = (0, 0);
     }
 }

@@ -121,7 +121,8 @@ public sealed class WatchHub
     }
 
     /// <summary>Sends published events to the synced watchers.</summary>
-    public void Dispatch()
+    /// <returns>About the most channels that one event has reached.</returns>
+    public int Dispatch()
     {
         lock (_lock)
         {
@@ -134,6 +135,7 @@ public sealed class WatchHub
             }
 
             _synced.Dispatch(batches);
+            return _synced.FanOut;
         }
     }
 
@@ -223,6 +225,7 @@ public sealed class WatchHub
 
     internal void SendProgress(ChannelWatchers channel)
     {
+        Dispatch();
         lock (_lock)
             channel.SendProgress();
     }

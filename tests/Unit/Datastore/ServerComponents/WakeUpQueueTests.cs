@@ -6,7 +6,7 @@ namespace Raft.ServerComponents.Tests;
 
 public sealed class WakeUpQueueTests
 {
-    private const int GroupSize = WakeUpQueue.GroupSize;
+    private static readonly int GroupSize = WakeUpQueue.GroupSize;
 
     private readonly Queue<Action> _threadPool = [];
 

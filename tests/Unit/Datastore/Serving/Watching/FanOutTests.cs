@@ -37,6 +37,36 @@ public sealed class FanOutTests
         Assert.Equal(0, fixture.Hub.UnsyncedWatcherCount);
     }
 
+    /// <summary>The server pauses after a wide dispatch. Many streams that each watch their own key must not cause that.</summary>
+    [Fact]
+    public void A_dispatch_reports_the_channels_of_its_widest_event()
+    {
+        using var fixture = new WatchFixture { Dispatches = false };
+        for (var number = 0; number < Channels; number++)
+        {
+            fixture.Open($"own{number}", start: 0).Channel.Create(new() { Key = Bytes("shared") });
+            fixture.Put($"own{number}", "value");
+        }
+
+        Assert.Equal(1, fixture.Hub.Dispatch());
+        fixture.Put("shared", "value");
+        Assert.Equal(Channels, fixture.Hub.Dispatch());
+        Assert.Equal(0, fixture.Hub.Dispatch());
+    }
+
+    [Fact]
+    public void A_periodic_progress_notification_first_sends_the_events_that_wait()
+    {
+        using var fixture = new WatchFixture { Dispatches = false };
+        var client = fixture.Open(new WatchCreateRequest { Key = Bytes("k"), ProgressNotify = true });
+        fixture.Put("k", "value");
+
+        client.Channel.SendProgress();
+
+        client.TakeIfWoken();
+        Assert.Equal([fixture.Revision], client.Revisions);
+    }
+
     [Fact]
     public void Sends_a_revision_that_exceeds_the_match_limit_to_a_single_watcher()
     {
