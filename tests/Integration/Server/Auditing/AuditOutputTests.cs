@@ -3,6 +3,7 @@
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
+using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Auditing;
@@ -71,14 +72,16 @@ public sealed class AuditOutputTests : IDisposable
     [Fact]
     public async Task A_member_notices_that_the_reader_of_its_output_has_left_and_reports_the_lost_lines_when_it_stops()
     {
-        var launcher = $"{_log.Path}.sh";
+        var (launcher, url) = ($"{_log.Path}.sh", $"http://127.0.0.1:{FreePort.Take()}");
         await File.WriteAllTextAsync(launcher, $"""exec "{ServerProgram.Raft.Path}" "$@" > >(true)""");
         await using var member = ChildProcess.Start("bash",
         [
             launcher, $"--data-dir={_log.Path}.data", "--audit-level=all", "--log-outputs=stderr",
-            $"--listen-client-urls=http://127.0.0.1:{FreePort.Take()}", $"--listen-peer-urls=http://127.0.0.1:{FreePort.Take()}",
+            $"--listen-client-urls={url}", $"--listen-peer-urls=http://127.0.0.1:{FreePort.Take()}",
         ]);
         await Until.TrueAsync("it serves", () => member.Output.Contains("Listening on", StringComparison.Ordinal));
+        using var channel = GrpcChannel.ForAddress(url);
+        await new KV.KVClient(channel).PutAsync(new() { Key = ByteString.CopyFromUtf8("key") });
 
         Assert.Equal(0, await member.TerminateAsync());
 
