@@ -24,6 +24,10 @@ internal sealed class MaintenanceService(
     Proposer proposer, ILogger<MaintenanceService> logger)
     : Maintenance.MaintenanceBase
 {
+    private const int RewriteAttempts = 4;
+
+    private static readonly TimeSpan RewriteRetryDelay = TimeSpan.FromSeconds(1);
+
     /// <summary>How long <see cref="Defragment"/> waits for a leader to be elected. By default, etcdctl waits 5 s in total.</summary>
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(2);
 
@@ -119,15 +123,24 @@ internal sealed class MaintenanceService(
         await ((Task)member.Node.ReadBarrierAsync())
             .WaitAsync(member.HasLeader ? Timeout.InfiniteTimeSpan : LeaderTimeout, context.CancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        try
+        for (var attempt = 1; ; attempt++)
         {
-            await member.Rewrites.DefragmentAsync("a client asked for it", context.CancellationToken);
-            return new DefragmentResponse();
-        }
-        catch (StoreException error)
-        {
-            logger.CallFailed(context.Method, error);
-            throw new RpcException(new Status(StatusCode.Internal, $"raftserver: the defragmentation failed: {error.Message}"));
+            try
+            {
+                await member.Rewrites.DefragmentAsync("a client asked for it", context.CancellationToken);
+                return new DefragmentResponse();
+            }
+            catch (StoreException error) when (attempt < RewriteAttempts && !member.Store.Damage.IsFound)
+            {
+                // On a nearly full volume, other merges can hold the room that this one needs, and then free more.
+                logger.BackgroundTaskFailed("Defragmenting", RewriteRetryDelay, error.Message);
+                await Task.Delay(RewriteRetryDelay, context.CancellationToken);
+            }
+            catch (StoreException error)
+            {
+                logger.CallFailed(context.Method, error);
+                throw new RpcException(new Status(StatusCode.Internal, $"raftserver: the defragmentation failed: {error.Message}"));
+            }
         }
     }
 
