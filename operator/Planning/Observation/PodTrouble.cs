@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text;
 using k8s.Models;
 
 namespace Raft.Operator.Planning.Observation;
@@ -19,6 +20,9 @@ internal static class PodTrouble
     public const string FullVolume = "the volume is full; increase spec.storage.size";
 
     private const int DetailLengthMax = 400;
+
+    /// <summary>The kubelet keeps this many bytes of the log's end, and cuts the first line if necessary.</summary>
+    private const int LogEndBytesMax = 2048;
 
     private const string Rejection = "Kubernetes would reject the next pod, so no healthy member restarts: ";
 
@@ -94,9 +98,19 @@ internal static class PodTrouble
     /// <summary>The message holds the end of the log. Errors in the settings are printed before logging starts, without a level.</summary>
     private static string? LastError(string? log)
     {
-        var lines = log?.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
+        var lines = WithoutAuditLines(log ?? "");
         string[] levels = [" crit: ", " fail: ", "\"Critical\"", "\"Error\""];
         return lines.LastOrDefault(line => levels.Any(level => line.Contains(level, StringComparison.Ordinal)))
             ?? (lines.Length > 0 ? string.Join(' ', lines.TakeLast(3)) : null);
+    }
+
+    /// <summary>Clients choose the keys in audit lines, so these must neither pass for an error nor reach the status.</summary>
+    private static string[] WithoutAuditLines(string log)
+    {
+        var lines = log.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var mayStartInAuditLine = lines.Any(IsAudit) && lines[0].EndsWith('}') && Encoding.UTF8.GetByteCount(log) >= LogEndBytesMax;
+        return [.. lines.Skip(mayStartInAuditLine ? 1 : 0).Where(line => !IsAudit(line))];
+
+        static bool IsAudit(string line) => line.StartsWith("{\"audit\":", StringComparison.Ordinal);
     }
 }
