@@ -31,13 +31,18 @@ public sealed class AuditOutputTests : IDisposable
         await auth.AuthEnableAsync(new());
         Metadata root = [new("token", (await auth.AuthenticateAsync(new() { Name = "root", Password = "root" })).Token)];
         await FloodAsync("denial", () => Assert.ThrowsAsync<RpcException>(() => kv.TxnAsync(new() { Success = { reads } }).ResponseAsync));
-        await auth.RoleAddAsync(new() { Name = "late" }, root);
+
+        // Together, these are larger than the gap that the large lines of a flood leave.
+        var roles = Enumerable.Range(100, 50).Select(number => $"{number}{new string('r', 400)}").ToList();
+        foreach (var role in roles)
+            await auth.RoleAddAsync(new() { Name = role }, root);
 
         var dropped = (await CountDroppedAsync("read"), await CountDroppedAsync("denial"));
         await using var reader = ChildProcess.Start("cat", [_log.Path]);
         await Until.TrueAsync("the drops are marked", () => reader.Output.Contains("Audit/Drop", StringComparison.Ordinal));
         var lines = reader.Output.TrimEnd().Split('\n').Select(line => JsonNode.Parse(line)!).ToList();
-        Assert.Contains(lines, line => (string?)line["target"]?["role"] == "late");
+        Assert.Equal(
+            roles, lines.Where(line => (string?)line["method"] == "Auth/RoleAdd").Select(line => (string?)line["target"]!["role"]));
         Assert.Equal(dropped, ((double)lines[^1]["dropped"]!["read"]!, (double)lines[^1]["dropped"]!["denial"]!));
 
         Task FloodAsync(string kind, Func<Task> call) => Until.TrueAsync($"a {kind} is dropped", async () =>

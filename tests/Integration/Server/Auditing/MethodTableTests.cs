@@ -74,6 +74,26 @@ public sealed class MethodTableTests : IDisposable
     }
 
     [Fact]
+    public async Task A_missing_permission_and_an_invalid_token_are_denials()
+    {
+        await using (var server = await InProcessServer.StartAsync(_log.Options("administration")))
+        {
+            Metadata root = [new("token", await EnableAuthenticationAsync(server.ClientUrl))];
+            using var channel = GrpcChannel.ForAddress(server.ClientUrl);
+            var (kv, auth) = (new KV.KVClient(channel), new Auth.AuthClient(channel));
+            await auth.UserAddAsync(new() { Name = "guest", Password = Password }, root);
+            foreach (var token in new[] { (await auth.AuthenticateAsync(new() { Name = "guest", Password = Password })).Token, "invalid" })
+            {
+                Metadata caller = [new("token", token)];
+                await Assert.ThrowsAsync<RpcException>(() => kv.PutAsync(new() { Key = MethodCaller.LeaderKey }, caller).ResponseAsync);
+            }
+        }
+
+        var denials = _log.Lines.Where(line => (string?)line["audit"] == "denial");
+        Assert.Equal(["PermissionDenied guest", "Unauthenticated "], denials.Select(line => $"{line["code"]} {line["user"]}").Order());
+    }
+
+    [Fact]
     public async Task No_line_or_span_has_a_value_a_password_or_a_token()
     {
         await using var collector = await TraceCollector.StartAsync();
