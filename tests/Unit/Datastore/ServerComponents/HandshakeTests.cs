@@ -86,7 +86,7 @@ public sealed class HandshakeTests
         public async Task ReadAsync()
         {
             SynchronizationContext.SetSynchronizationContext(null);
-            Input.AdvanceTo((await Input.ReadAsync()).Buffer.End);
+            Input.AdvanceTo((await Input.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30))).Buffer.End);
         }
     }
 }
