@@ -27,7 +27,8 @@ public sealed class SmallMemoryTests
         await Parallel.ForAsync(0, 24, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (_, _) =>
         {
             using var response = await http.PostAsJsonAsync("/v3/kv/put", new { key = "Yg==", value = new byte[1_000_000] }, Stop);
-            response.EnsureSuccessStatusCode();
+            var answer = await response.Content.ReadAsStringAsync(Stop);
+            Assert.True(response.IsSuccessStatusCode, $"{response.StatusCode} {answer}\n{member.Process!.RecentOutput}");
         });
 
         using (var watch = new Watch.WatchClient(cluster.GetChannel(member)).Watch(cancellationToken: Stop))
