@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Raft.Server.Tls;
 
 namespace Raft.Server.Connections;
 
@@ -95,13 +96,15 @@ internal static class ConnectionSetup
         listen.Use(next => async connection =>
         {
             connection.Features.Get<HandshakeInput>()?.EndHandshake();
+            var stream = connection.Features.GetRequiredFeature<ISslStreamFeature>().SslStream;
+            _ = RecordBuffers.TryReleaseWhenIdle(stream);
             try
             {
                 await next(connection);
             }
             finally
             {
-                await AnnounceEndAsync(connection.Features.GetRequiredFeature<ISslStreamFeature>().SslStream);
+                await AnnounceEndAsync(stream);
             }
         });
     }

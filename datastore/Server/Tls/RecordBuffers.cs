@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net.Security;
+using System.Reflection;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+
+namespace Raft.Server.Tls;
+
+/// <summary>OpenSSL keeps two buffers of 17 KiB for each connection, although most connections are idle.</summary>
+internal static class RecordBuffers
+{
+    private const int SetMode = 33; // SSL_CTRL_MODE in ssl.h
+    private const long ReleaseBuffers = 0x10; // SSL_MODE_RELEASE_BUFFERS
+
+    /// <summary>.NET has no option for the mode, and does not expose OpenSSL's object. Null if that is not one of OpenSSL 3.</summary>
+    private static readonly FieldInfo? Connection = OperatingSystem.IsLinux() && SafeEvpPKeyHandle.OpenSslVersion >> 28 == 3
+        ? typeof(SslStream).GetField("_securityContext", BindingFlags.Instance | BindingFlags.NonPublic)
+        : null;
+
+    /// <summary>Lets OpenSSL free each buffer when it is empty. Call this after the handshake, before the stream is used.</summary>
+    /// <returns>False if the platform does not permit that. The connection then only needs more memory.</returns>
+    public static bool TryReleaseWhenIdle(SslStream stream) =>
+        Connection?.GetValue(stream) is SafeHandle ssl && ssl.GetType().Name == "SafeSslHandle"
+        && (Control(ssl, SetMode, ReleaseBuffers, 0) & ReleaseBuffers) != 0;
+
+    [DllImport("libssl.so.3", EntryPoint = "SSL_ctrl")]
+    private static extern long Control(SafeHandle ssl, int command, long number, nint pointer);
+}
