@@ -95,9 +95,9 @@ internal static class ServerApplication
         services.AddSingleton<MemberHost>();
         services.AddSingleton(provider =>
         {
-            var writes = provider.GetRequiredService<WriteGate>();
+            var writes = new Lazy<WriteGate>(provider.GetRequiredService<WriteGate>); // the gate needs the accounts too
             return new CallerAccounts(
-                options, DescriptorLimits.Detected.ClientConnections, () => writes.Waiting, TimeProvider.System,
+                options, DescriptorLimits.Detected.ClientConnections, () => writes.Value.Waiting, TimeProvider.System,
                 provider.GetRequiredService<ILogger<CallerAccounts>>());
         });
         services.AddSingleton(static provider =>
@@ -107,13 +107,18 @@ internal static class ServerApplication
         });
         services.AddSingleton<RequestBudget>();
         services.AddSingleton<MetadataAdmission>();
-        var responses = new ResponseBudget(TimeProvider.System, options.Memory.ResponseBytes, options.Memory.SingleResponseBytes);
-        services.AddSingleton(responses);
+        services.AddSingleton(provider =>
+        {
+            var accounts = provider.GetRequiredService<CallerAccounts>();
+            return new ResponseBudget(
+                TimeProvider.System, options.Memory.ResponseBytes, options.Memory.SingleResponseBytes, () => accounts.KeptResponsePart);
+        });
         services.AddSingleton(provider =>
         {
             var host = provider.GetRequiredService<MemberHost>();
             return new ReadScheduler(
-                responses, TimeProvider.System, options.Memory.Scans, () => host.Running?.Node.Status.Consensus.Commit.Value ?? 0);
+                provider.GetRequiredService<ResponseBudget>(), TimeProvider.System, options.Memory.Scans,
+                () => host.Running?.Node.Status.Consensus.Commit.Value ?? 0);
         });
         services.AddSingleton<WriteMeter>();
         services.AddSingleton<WriteGate>();

@@ -34,7 +34,22 @@ internal sealed class CallerAccounts(
 
     /// <summary>The bytes that a stream may write ahead of its client. A client that stops reading holds them.</summary>
     public int StreamBufferBytes =>
-        (int)Math.Clamp(_streamBufferBytes / Math.Max(1, _total[Resource.Streams]), StreamBufferBytesMin, StreamBufferBytesMax);
+        (int)Math.Clamp(_streamBufferBytes / Math.Max(1, CountStreams(_total)), StreamBufferBytesMin, StreamBufferBytesMax);
+
+    /// <summary>
+    /// The part of their memory that the responses to reads keep. They lend most of it to a fleet, because a response also fills the
+    /// buffers of its connection. If thousands of clients list at once, those hold several times as much.
+    /// </summary>
+    public double KeptResponsePart => Math.Max(1 / 8.0, KeptPart);
+
+    /// <summary>The part of its memory that the largest write keeps.</summary>
+    public double KeptWritePart => Math.Max(1 / 3.0, KeptPart);
+
+    /// <summary>Whether connections have room of their own for calls. A lowered limit on calls applies to all of them.</summary>
+    public bool ConnectionsPrepay { get; } = options.OpenCallsMax >= options.Memory.OpenCalls;
+
+    /// <summary>Connections and streams own a third of their memory, and borrow the rest from other budgets.</summary>
+    private double KeptPart => Math.Min(1, 1.5 * (_bytesMax - _total[Resource.Bytes]) / _bytesMax);
 
     private long ShortCalls => Math.Max(0, _total[Resource.ShortCalls] - waitingWrites());
 
@@ -100,13 +115,15 @@ internal sealed class CallerAccounts(
         }
     }
 
+    private static long CountStreams(Holder holder) => holder[Resource.Streams] + holder[Resource.PrepaidStreams];
+
     private static Holding Describe(Holder holder) => new()
     {
         User = holder.User ?? "",
         Address = holder.Address,
         Connections = holder[Resource.Connections],
-        Streams = holder[Resource.Streams],
-        Calls = holder[Resource.ShortCalls],
+        Streams = CountStreams(holder),
+        Calls = holder[Resource.ShortCalls] + holder[Resource.PrepaidShortCalls],
         Watches = holder[Resource.Watches],
         Bytes = holder[Resource.Bytes] + holder[Resource.ResponseBytes] + (holder[Resource.ShortCalls] * MemoryLimits.CallBytes)
             + (holder[Resource.Watches] * MemoryLimits.WatcherBytes),

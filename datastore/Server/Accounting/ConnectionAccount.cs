@@ -3,8 +3,21 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
+using Raft.Server.Options;
 
 namespace Raft.Server.Accounting;
+
+/// <summary>The things of which each connection has room for one.</summary>
+[Flags]
+internal enum ConnectionRoom
+{
+    None = 0,
+    WatchStream = 1,
+    RenewalStream = 2,
+
+    /// <summary>A refused watch stream, during the pause before its error.</summary>
+    Refusal = 4,
+}
 
 /// <summary>
 /// A connection's entry in the <see cref="CallerAccounts"/>, stored as a connection feature. The connection counts for its address until
@@ -19,6 +32,7 @@ internal sealed class ConnectionAccount : IDisposable
     private Dictionary<string, Holder>? _users;
     private volatile Holder _owner;
     private bool _isClosed;
+    private int _usedRoom;
 
     private ConnectionAccount(CallerAccounts accounts, Holder anonymous, int bytes)
     {
@@ -30,13 +44,13 @@ internal sealed class ConnectionAccount : IDisposable
     public Holder Owner => _owner;
 
     /// <summary>Returns null if the connection is refused.</summary>
-    /// <param name="bytes">The memory that the connection needs.</param>
+    /// <param name="bytes">The memory that the connection needs without any call.</param>
     public static ConnectionAccount? TryOpen(CallerAccounts accounts, EndPoint? remote, int bytes)
     {
         var holder = accounts.Open(user: null, Caller.NameOf((remote as IPEndPoint)?.Address));
         if (accounts.MayConnect(holder))
         {
-            return new(accounts, holder, bytes);
+            return new(accounts, holder, bytes + (accounts.ConnectionsPrepay ? MemoryLimits.PrepaidBytes : 0));
         }
 
         accounts.Close(holder);
@@ -81,6 +95,11 @@ internal sealed class ConnectionAccount : IDisposable
             return holder;
         }
     }
+
+    /// <summary>Returns whether the room was free. If so, pass it to <see cref="Vacate"/> in the end.</summary>
+    public bool TryOccupy(ConnectionRoom room) => (Interlocked.Or(ref _usedRoom, (int)room) & (int)room) == 0;
+
+    public void Vacate(ConnectionRoom room) => Interlocked.And(ref _usedRoom, ~(int)room);
 
     public void Dispose()
     {

@@ -13,6 +13,12 @@ internal enum Resource
     /// <summary>All other calls, including the streams that renew leases.</summary>
     ShortCalls,
 
+    /// <summary>Further streams, which use the room of their connection. They count towards no limit.</summary>
+    PrepaidStreams,
+
+    /// <summary>The same for short calls.</summary>
+    PrepaidShortCalls,
+
     Watches,
 
     /// <summary>The memory of connections and streams.</summary>

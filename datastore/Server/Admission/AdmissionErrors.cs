@@ -15,6 +15,9 @@ internal static class AdmissionErrors
     /// </summary>
     public static readonly Status TooManyCalls = new(StatusCode.ResourceExhausted, NodeError.TooManyRequests.Message);
 
+    /// <summary>After any other code, etcd's client ends its watches, and the application lists all their keys again.</summary>
+    public static readonly Status TooManyWatchStreams = new(StatusCode.Unavailable, NodeError.TooManyRequests.Message);
+
     public static readonly Status NoMemoryForRequest = new(
         StatusCode.ResourceExhausted,
         "raftserver: not enough memory for this request, because other large requests are in flight; retry later");

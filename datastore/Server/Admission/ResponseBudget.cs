@@ -11,7 +11,8 @@ namespace Raft.Server.Admission;
 /// read it could exhaust memory. Each kind of response has its own budget, so that one kind cannot keep another waiting.
 /// </summary>
 /// <param name="bytesMax">The memory for all responses to reads.</param>
-internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long singleBytesMax = int.MaxValue)
+/// <param name="getKeptPart">Returns the part of that memory that is not lent to connections.</param>
+internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long singleBytesMax = int.MaxValue, Func<double>? getKeptPart = null)
 {
     /// <summary>
     /// Minimum size of a response that needs a reservation, in bytes. <see cref="CallLimiter"/> limits the number of smaller responses.
@@ -43,13 +44,13 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     private const int SlowBytesPerSecond = 128 * 1024;
 
     /// <summary>Holds the largest responses, large events, the indexes of sorted lists, and the parts that lists read ahead.</summary>
-    private readonly MemoryBudget _mainBudget = new(bytesMax / 2);
+    private readonly MemoryBudget _mainBudget = new(bytesMax / 2, getKeptPart);
 
     /// <summary>Holds responses of up to <see cref="ShortBytesMax"/>, such as a single value.</summary>
-    private readonly MemoryBudget _shortBudget = new(bytesMax / 4);
+    private readonly MemoryBudget _shortBudget = new(bytesMax / 4, getKeptPart);
 
     /// <summary>Holds the one part that each long list is sending. Its holders never wait for memory, so its queue keeps moving.</summary>
-    private readonly MemoryBudget _partBudget = new(bytesMax / 4);
+    private readonly MemoryBudget _partBudget = new(bytesMax / 4, getKeptPart);
 
     /// <summary>Holds the responses to writes. The largest ones use the main budget instead.</summary>
     private readonly MemoryBudget _writeBudget = new(bytesMax / 2);

@@ -3,6 +3,7 @@
 using Raft.KeyValue;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.V1;
+using Raft.Server.Accounting;
 using Raft.Server.Calls;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -13,7 +14,7 @@ namespace Raft.Server.Admission;
 /// Measures writes for the <see cref="WriteGate"/>, and rejects those that exceed a limit. This check is final: all members apply every
 /// committed write. Expensive writes take turns, so that a cheap write waits for about one of them from each member.
 /// </summary>
-internal sealed class WriteMeter(ServerOptions options, TimeProvider time)
+internal sealed class WriteMeter(ServerOptions options, CallerAccounts accounts, TimeProvider time)
 {
     /// <summary>The pause after an expensive write is the duration of its turn divided by this, if there are other writes.</summary>
     private const int PauseDivisor = 3;
@@ -53,7 +54,8 @@ internal sealed class WriteMeter(ServerOptions options, TimeProvider time)
         }
 
         var limits = new WriteLimits(
-            options.Memory.WriteBytes, options.MaxRequestKeys > 0 ? options.MaxRequestKeys : null, ResponseBudget.GetCopies(context));
+            (long)(options.Memory.WriteBytes * accounts.KeptWritePart), options.MaxRequestKeys > 0 ? options.MaxRequestKeys : null,
+            ResponseBudget.GetCopies(context));
         int? rescannedKeysMax = null;
         RpcErrors.ThrowIfError(
             command.Txn is { } txn ? RequestValidator.ValidateScans(txn, options.MaxTxnOps, out rescannedKeysMax) : null);

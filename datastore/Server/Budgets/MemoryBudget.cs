@@ -8,7 +8,8 @@ namespace Raft.Server.Budgets;
 /// A memory budget shared by all calls. A client, identified by <see cref="Caller.Share"/>, can reserve at most three quarters of the
 /// budget, so that it cannot starve other clients. Each client's waiting calls form a queue, and the queues take turns.
 /// </summary>
-internal sealed class MemoryBudget(long bytesMax)
+/// <param name="getKeptPart">Returns the part of the budget that is not lent to others. What is reserved already stays so.</param>
+internal sealed class MemoryBudget(long bytesMax, Func<double>? getKeptPart = null)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<MemoryShare, long> _clientBytes = [];
@@ -24,7 +25,7 @@ internal sealed class MemoryBudget(long bytesMax)
     private long _releases;
 
     /// <summary>The memory that one client can reserve while other calls use the budget, in bytes.</summary>
-    public long ClientBytesMax { get; } = bytesMax / 4 * 3;
+    public long ClientBytesMax => BytesMax / 4 * 3;
 
     /// <summary>The total memory reserved by all calls, in bytes.</summary>
     public long ReservedBytes => Interlocked.Read(ref _reservedBytes);
@@ -34,6 +35,8 @@ internal sealed class MemoryBudget(long bytesMax)
 
     /// <summary>The messages that hold memory of this budget until their clients read them.</summary>
     public PendingSends Sends { get; } = new();
+
+    private long BytesMax => getKeptPart is null ? bytesMax : (long)(bytesMax * getKeptPart());
 
     /// <summary>Creates an empty reservation for a call.</summary>
     public Reservation CreateReservation(Caller caller, Holder? holder = null) => new(this, caller, holder);
@@ -107,7 +110,7 @@ internal sealed class MemoryBudget(long bytesMax)
     private bool FitsClient(MemoryShare client, long callBytes, long bytes) =>
         _clientBytes.GetValueOrDefault(client) is var clientBytes && (clientBytes + bytes <= ClientBytesMax || clientBytes == callBytes);
 
-    private bool FitsBudget(long callBytes, long bytes) => _reservedBytes + bytes <= bytesMax || _reservedBytes == callBytes;
+    private bool FitsBudget(long callBytes, long bytes) => _reservedBytes + bytes <= BytesMax || _reservedBytes == callBytes;
 
     private bool Add(MemoryShare client, long bytes)
     {

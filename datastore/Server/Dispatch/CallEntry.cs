@@ -26,7 +26,10 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
         // A retry after a timeout can have a timeout of zero. gRPC for ASP.NET Core would run it without any deadline.
         if (!call.IsJson && context.Request.Headers.GrpcTimeout.Count > 0 && call.Deadline.Timeout == TimeSpan.Zero)
             return CallDeadline.Exceeded;
-        return limiter.TryStart(call, context, out place) ? null : AdmissionErrors.TooManyCalls;
+        if (limiter.TryStart(call, context, out place))
+            return null;
+        var isWatch = call.Policy.Has(MethodTraits.Prepaid) && call.Policy.Has(MethodTraits.Lasting);
+        return isWatch && !call.IsJson ? AdmissionErrors.TooManyWatchStreams : AdmissionErrors.TooManyCalls;
     }
 
     /// <summary>Middleware for gRPC. It is not async, which avoids an allocation for the many reads that complete synchronously.</summary>
@@ -38,6 +41,8 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
         if (Admit(call, context, out var place) is { } refusal)
         {
             EarlyRejection.Respond(context, refusal);
+            if (refusal.Equals(AdmissionErrors.TooManyWatchStreams))
+                serving = CallLimiter.PauseRefusedWatchAsync(context);
         }
         else
         {

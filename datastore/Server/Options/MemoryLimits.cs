@@ -22,7 +22,10 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     public const int WatcherBytes = 512;
 
     /// <summary>Estimated memory per idle connection that has served a call, in bytes.</summary>
-    public const int ConnectionBytes = 32 * 1024, TlsConnectionBytes = 72 * 1024;
+    public const int ConnectionBytes = 28 * 1024, TlsConnectionBytes = 60 * 1024;
+
+    /// <summary>The memory that each connection sets aside for its first watch stream and its first renewal stream.</summary>
+    public const int PrepaidBytes = 2 * 12 * 1024;
 
     /// <summary>Below this size, the limits stop shrinking, because they would reject single requests.</summary>
     private const long FloorBytes = 128L << 20;
@@ -56,7 +59,7 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// The limit for the managed heap. The rest is for the program, the block cache, the write buffers, and the two thirds of
     /// <see cref="WriteBytes"/> that RocksDB holds. The native program leaves more, because it contains no compiler.
     /// </summary>
-    public long HeapBytes => Math.Max(FloorBytes / 2, (Available * 3 / 5) + (RuntimeFeature.IsDynamicCodeCompiled ? 0 : 24L << 20));
+    public long HeapBytes => Math.Max(FloorBytes / 2, (Available * 3 / 5) + (RuntimeFeature.IsDynamicCodeCompiled ? 0 : 32L << 20));
 
     public int OpenCalls => Count(Available / 4, CallBytes);
 
@@ -100,8 +103,13 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// <summary>Returns the least memory of a member whose <see cref="WriteBytes"/> cover a write.</summary>
     public static long GetTotalForWrite(long bytes) => ProgramBytes + (((bytes * 8) + 2) / 3);
 
-    /// <summary>Returns the memory for all connections and calls. It grows if more than <see cref="OpenCalls"/> are permitted.</summary>
-    public long GetCallerBytes(int callsMax) => (long)Math.Max(callsMax, OpenCalls) * CallBytes * 8 / 5;
+    /// <summary>
+    /// Returns the memory for all connections and calls, including what they borrow from <see cref="ResponseBytes"/> and
+    /// <see cref="WriteBytes"/>. It grows if more than <see cref="OpenCalls"/> are permitted. A small member can spare a larger part,
+    /// because the program leaves some of <see cref="ProgramBytes"/>.
+    /// </summary>
+    public long GetCallerBytes(int callsMax) =>
+        Math.Max((long)Math.Max(callsMax, OpenCalls) * CallBytes * 8 / 5, Math.Min(Available, MinimumBytes - ProgramBytes) * 11 / 24);
 
     private static int Count(long bytes, int bytesEach) => (int)Math.Clamp(bytes / bytesEach, 1000, int.MaxValue);
 }

@@ -26,12 +26,12 @@ internal static class MethodTable
             new("DeleteRange", Write, User, Later, Stamped, NotOnStandby),
             new("Txn", Write, User, Later, Stamped, NotOnStandby),
             new("Compact", Admin, Root, Later, Stamped)),
-        .. Service("etcdserverpb.Watch", new MethodPolicy("Watch", Read, User, Later, Refused, Lasting)),
+        .. Service("etcdserverpb.Watch", new MethodPolicy("Watch", Read, User, Later, Refused, Lasting | Prepaid)),
         .. Service(
             "etcdserverpb.Lease",
             new("LeaseGrant", Write, User, Later, Stamped, NotOnStandby),
             new("LeaseRevoke", Write, User, Later, Stamped, NotOnStandby),
-            new("LeaseKeepAlive", Read, Anyone, OnArrival, Refused, NotOnStandby),
+            new("LeaseKeepAlive", Read, Anyone, OnArrival, Refused, NotOnStandby | Prepaid),
             new("LeaseTimeToLive", Read, User, OnArrival, Accepted),
             new("LeaseLeases", Read, User, Later, Accepted)),
         .. Service(

@@ -34,7 +34,8 @@ public sealed class LimitsTests
 
         using (var further = watch.Watch(cancellationToken: Stop))
         {
-            await AssertRejectedAsync(further.ResponseStream.MoveNext(Stop));
+            var refusal = await Assert.ThrowsAsync<RpcException>(() => further.ResponseStream.MoveNext(Stop));
+            Assert.Equal((StatusCode.Unavailable, "etcdserver: too many requests"), (refusal.StatusCode, refusal.Status.Detail));
         }
 
         var lease = await leases.LeaseGrantAsync(new() { TTL = 600 }, cancellationToken: Stop);

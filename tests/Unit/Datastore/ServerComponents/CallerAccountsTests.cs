@@ -44,7 +44,7 @@ public sealed class CallerAccountsTests
         Assert.True(TryStartStream(open[^1].Identify("other")!));
         var top = _accounts.Read()[0];
         Assert.Equal(("careless", "127.0.0.1", open.Count - 2L), (top.User, top.Address, top.Connections));
-        Assert.InRange(open.Count * (long)MemoryLimits.TlsConnectionBytes, 60 << 20, 77 << 20);
+        Assert.InRange(open.Count * (long)(MemoryLimits.TlsConnectionBytes + MemoryLimits.PrepaidBytes), 70 << 20, 88 << 20);
         open.ForEach(static connection => connection.Dispose());
         Assert.Empty(_accounts.Read());
     }
@@ -60,8 +60,18 @@ public sealed class CallerAccountsTests
         Assert.InRange(FillWithStreams(first.Owner), 100, 500);
     }
 
-    private ConnectionAccount? Connect() =>
-        ConnectionAccount.TryOpen(_accounts, new IPEndPoint(IPAddress.Loopback, 1), MemoryLimits.TlsConnectionBytes);
+    [Fact]
+    public void A_thousand_agents_fit_into_the_least_memory_and_borrow_from_responses_and_writes()
+    {
+        var keptParts = Enumerable.Range(1, 2_000).TakeWhile(address => Connect(address) is not null)
+            .Select(_ => (_accounts.KeptResponsePart, _accounts.KeptWritePart)).ToList();
+
+        Assert.InRange(keptParts.Count, 1_000, 1_050);
+        Assert.Equal([(1, 1), (1 / 8.0, 1 / 3.0)], [keptParts[300], keptParts[^1]]);
+    }
+
+    private ConnectionAccount? Connect(long address = 0x0100007f) =>
+        ConnectionAccount.TryOpen(_accounts, new IPEndPoint(address, 1), MemoryLimits.TlsConnectionBytes);
 
     private int FillWithStreams(Holder holder) => Enumerable.Repeat(holder, int.MaxValue).TakeWhile(TryStartStream).Count();
 

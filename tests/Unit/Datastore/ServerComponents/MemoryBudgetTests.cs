@@ -44,6 +44,20 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
+    public void Memory_that_is_lent_cannot_be_reserved_until_it_returns()
+    {
+        var kept = 0.25;
+        var budget = new MemoryBudget(1000, () => kept);
+        using Reservation first = budget.CreateReservation(One), second = budget.CreateReservation(Other);
+        Assert.True(first.TryReserve(150));
+        Assert.False(second.TryReserveSpare(50));
+        Assert.False(second.TryReserve(150));
+
+        kept = 1;
+        Assert.True(second.TryReserve(700));
+    }
+
+    [Fact]
     public void A_lone_call_can_exceed_the_budget()
     {
         using var reservation = _budget.CreateReservation(One);
