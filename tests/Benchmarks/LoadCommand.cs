@@ -60,6 +60,7 @@ internal sealed class LoadCommand
             Part.Tenants => new TenantsPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.ControlPlane => new ControlPlanePart(
                 plan, GetPath(options, _apiServer), GetPath(options, _etcdctl), options.GetValue(_only)?.Split(','), stop).RunAsync(),
+            Part.Fleets => new FleetsPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.Endurance => new EndurancePart(plan, GetPath(options, _apiServer), GetPath(options, _agent), stop).RunAsync(),
             Part.Migration => new MigrationPart(plan, GetPath(options, _apiServer), GetPath(options, _agent), stop).RunAsync(),
             Part.Disk => new DiskPart(plan, stop).RunAsync(),
@@ -86,6 +87,7 @@ internal sealed class LoadCommand
         {
             Part.Workloads when options.GetValue(_newerEtcd) is null => [ServerKind.Raft, ServerKind.Etcd, ServerKind.Ceiling],
             Part.Workloads => [ServerKind.Raft, ServerKind.Etcd, ServerKind.NewerEtcd, ServerKind.Ceiling],
+            Part.Fleets when options.GetValue(_newerEtcd) is not null => [ServerKind.Raft, ServerKind.NewerEtcd],
             Part.Endurance or Part.Disk or Part.Large or Part.Pause => [ServerKind.Raft],
             _ => [ServerKind.Raft, ServerKind.Etcd],
         };
@@ -103,6 +105,7 @@ internal sealed class LoadCommand
                 Part.Lists => ListsPart.DefaultKeys,
                 Part.Growth or Part.Tenants when !isQuick => GrowthPart.DefaultKeys,
                 Part.ControlPlane => ControlPlanePart.DefaultKeys / (isQuick ? 10 : 1),
+                Part.Fleets => FleetsPart.DefaultAgents / (isQuick ? 10 : 1),
                 Part.Migration => MigrationPart.DefaultKeys / (isQuick ? 10 : 1),
                 Part.Endurance => EndurancePart.DefaultKeys / (isQuick ? 100 : 1),
                 Part.Disk => DiskPart.DefaultKeys,

@@ -10,6 +10,7 @@ internal enum Part
     Growth,
     Tenants,
     ControlPlane,
+    Fleets,
     Endurance,
     Migration,
     Workloads,

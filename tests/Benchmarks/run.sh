@@ -11,6 +11,7 @@
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
 #   run.sh --part tenants      measures how a busy user delays a quiet one, in about 6 minutes
 #   run.sh --part control-plane  compares stores of 3 and 10 GB under 250 puts of 11 KB per second; this takes about an hour
+#   run.sh --part fleets       compares 1,000 agents (--keys) through restarts, and the writes of many nodes, in about 20 minutes
 #   run.sh --part endurance    restarts, replaces, backs up and restores a store of 30 GB; this takes about 35 minutes, and 55 GB
 #   run.sh --part migration    moves a busy etcd to a standby, nearby and 80 ms away, in about 4 minutes
 #   run.sh --part disk         measures the disk usage during 30 minutes of a workload shaped like Kubernetes

@@ -15,7 +15,7 @@ internal sealed class FixedRate(int perSecond, Func<Task> send)
     public async Task RunAsync(CancellationToken end)
     {
         var (started, sent, running) = (Stopwatch.GetTimestamp(), 0L, new Queue<Task>());
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1.0 / perSecond));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(Math.Max(1, 1000.0 / perSecond)));
         while (!end.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None))
         {
             for (; sent < Stopwatch.GetElapsedTime(started).TotalSeconds * perSecond; sent++)

@@ -19,6 +19,7 @@ internal static class ReportPage
         (Part.Growth, "Ten times the data"),
         (Part.Tenants, "A busy and a quiet user"),
         (Part.ControlPlane, "A large control plane"),
+        (Part.Fleets, "Fleets of agents and nodes"),
         (Part.Endurance, "The life of a very large store"),
         (Part.Migration, "Moving from etcd"),
         (Part.Disk, "Disk usage"),
@@ -65,8 +66,8 @@ internal static class ReportPage
             members. Figures are rounded to three significant digits, or to two below 1.
             In the sections, a ratio without a range is from one round, or is equal in all rounds.
 
-            `make bench PART=NAME` measures one part of this page: `store`, `lists`, `growth`, `tenants`, `control-plane`, `endurance`,
-            `migration`, `workloads`, `disk`, `large` or `pause`.
+            `make bench PART=NAME` measures one part of this page: `store`, `lists`, `growth`, `tenants`, `control-plane`, `fleets`,
+            `endurance`, `migration`, `workloads`, `disk`, `large` or `pause`.
 
             {UpdateSetup(FindSection(page, MethodTitle), NameOf(part), setup)}
 
