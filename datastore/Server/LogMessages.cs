@@ -195,7 +195,7 @@ internal static partial class LogMessages
 
     [LoggerMessage(
         109, LogLevel.Warning,
-        "Refusing further {Things} of {Caller}. The largest holders are: {Largest}. Find the program that leaks them, or give this member "
+        "Refusing further {Things} of {Caller}. The largest holders are: {Largest}. If none of them leaks, give this member "
         + "more memory or file descriptors")]
     public static partial void RefusingCaller(this ILogger logger, string things, string caller, string largest);
 

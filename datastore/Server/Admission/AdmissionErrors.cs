@@ -29,8 +29,9 @@ internal static class AdmissionErrors
     public static readonly Status MessageTooLarge = new(
         StatusCode.ResourceExhausted, "raftserver: the response would exceed the 2 GiB of a gRPC message; use a limit or RangeStream");
 
+    /// <summary>etcd's client logs in for each stream. After any other code, or one of etcd's messages, it ends its watches.</summary>
     public static readonly Status TooManyLogins = new(
-        StatusCode.ResourceExhausted, "raftserver: too many logins are pending, most of them from this client; retry later");
+        StatusCode.Unavailable, "raftserver: too many logins or other calls are pending; retry later");
 
     public static Status ResponseTooLarge(long bytesMax) => new(
         StatusCode.ResourceExhausted, $"raftserver: the response would need more than {bytesMax >> 20} MiB of memory; request fewer keys");

@@ -13,20 +13,20 @@ namespace Raft.Server.Authentication;
 /// Hashes passwords with bcrypt, as etcd does. A hash takes about 100 ms of CPU time at the default cost, so only a few are computed
 /// concurrently, and clients are served round-robin.
 /// </summary>
-internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool> matches)
+/// <param name="queuedMax">The maximum number of queued hash operations.</param>
+internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool> matches, int queuedMax = PasswordHashing.QueueLengthMin)
 {
     /// <summary>
     /// Maximum length of a password, in bytes. bcrypt ignores any bytes beyond this limit, so longer passwords are rejected, as in etcd.
     /// </summary>
     private const int PasswordBytesMax = 72;
 
-    /// <summary>Maximum number of queued hash operations. With a longer queue, clients would time out before being served.</summary>
-    private const int QueuedMax = 256;
+    private const int QueueLengthMin = 256;
 
     private const int Ipv6PrefixBytes = 8;
 
     private readonly WeightedTurns _turns = new(Math.Max(1, Environment.ProcessorCount / 2));
-    private readonly Backlog _backlog = new(QueuedMax, AdmissionErrors.TooManyLogins);
+    private readonly Backlog _backlog = new(queuedMax, AdmissionErrors.TooManyLogins);
 
     /// <summary>
     /// A well-formed dummy hash with the configured cost. Passwords for unknown users are checked against this hash, so that timing does
@@ -34,8 +34,9 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
     /// </summary>
     private readonly string _unknownUsersHash = $"$2a${bcryptCost:00}${new string('.', 53)}";
 
+    /// <summary>etcd's client logs in for each stream, so a whole fleet can be waiting. It must leave most calls to others.</summary>
     public PasswordHashing(ServerOptions options)
-        : this(options.BcryptCost, Matches)
+        : this(options.BcryptCost, Matches, Math.Max(QueueLengthMin, options.OpenCallsMax / 4))
     {
     }
 

@@ -26,10 +26,12 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
         // A retry after a timeout can have a timeout of zero. gRPC for ASP.NET Core would run it without any deadline.
         if (!call.IsJson && context.Request.Headers.GrpcTimeout.Count > 0 && call.Deadline.Timeout == TimeSpan.Zero)
             return CallDeadline.Exceeded;
-        if (limiter.TryStart(call, context, out place))
-            return null;
-        var isWatch = call.Policy.Has(MethodTraits.Prepaid) && call.Policy.Has(MethodTraits.Lasting);
-        return isWatch && !call.IsJson ? AdmissionErrors.TooManyWatchStreams : AdmissionErrors.TooManyCalls;
+        return limiter.TryStart(call, context, out place) ? null : call switch
+        {
+            { IsJson: false, Policy.ShortName: "Watch/Watch" } => AdmissionErrors.TooManyWatchStreams,
+            { Policy.ShortName: "Auth/Authenticate" } => AdmissionErrors.TooManyLogins,
+            _ => AdmissionErrors.TooManyCalls,
+        };
     }
 
     /// <summary>Middleware for gRPC. It is not async, which avoids an allocation for the many reads that complete synchronously.</summary>

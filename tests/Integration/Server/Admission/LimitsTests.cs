@@ -60,6 +60,36 @@ public sealed class LimitsTests
     }
 
     [Fact]
+    public async Task The_logins_of_a_fleet_wait_for_their_turn()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, "--bcrypt-cost=7");
+        var auth = new Auth.AuthClient(cluster.GetChannel(cluster.Members[0]));
+        await auth.UserAddAsync(new() { Name = "root", Password = "secret" }, cancellationToken: Stop);
+        await auth.UserGrantRoleAsync(new() { User = "root", Role = "root" }, cancellationToken: Stop);
+        await auth.AuthEnableAsync(new(), cancellationToken: Stop);
+
+        var logins = await Task.WhenAll(Enumerable.Range(0, 500).Select(
+            _ => auth.AuthenticateAsync(new() { Name = "root", Password = "secret" }, cancellationToken: Stop).ResponseAsync));
+
+        Assert.All(logins, static login => Assert.NotEmpty(login.Token));
+    }
+
+    [Fact]
+    public async Task A_refused_login_gets_an_error_after_which_the_Go_client_keeps_its_watches()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, "--max-open-calls=1");
+        var channel = cluster.GetChannel(cluster.Members[0]);
+        using var watch = new Watch.WatchClient(channel).Watch(cancellationToken: Stop);
+        await CreateAsync(watch);
+
+        var refusal = await Assert.ThrowsAsync<RpcException>(
+            () => new Auth.AuthClient(channel).AuthenticateAsync(new() { Name = "a" }, cancellationToken: Stop).ResponseAsync);
+
+        Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
+        Assert.StartsWith("raftserver: ", refusal.Status.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_stalled_JSON_watcher_gives_its_memory_to_a_large_response()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--memory-limit=128MiB");
