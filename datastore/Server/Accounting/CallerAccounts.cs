@@ -45,7 +45,7 @@ internal sealed class CallerAccounts(
     /// <summary>The part of its memory that the largest write keeps.</summary>
     public double KeptWritePart => Math.Max(1 / 3.0, KeptPart);
 
-    /// <summary>Whether connections have room of their own for calls. A lowered limit on calls applies to all of them.</summary>
+    /// <summary>Whether connections set memory aside for calls. A lowered limit on calls applies to all of them.</summary>
     public bool ConnectionsPrepay { get; } = options.OpenCallsMax >= options.Memory.OpenCalls;
 
     /// <summary>Connections and streams own a third of their memory, and borrow the rest from other budgets.</summary>

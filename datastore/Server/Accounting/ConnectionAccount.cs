@@ -7,7 +7,7 @@ using Raft.Server.Options;
 
 namespace Raft.Server.Accounting;
 
-/// <summary>The things of which each connection has room for one.</summary>
+/// <summary>Each connection can hold one of each of these, regardless of the limits.</summary>
 [Flags]
 internal enum ConnectionRoom
 {

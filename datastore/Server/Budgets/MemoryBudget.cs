@@ -8,7 +8,7 @@ namespace Raft.Server.Budgets;
 /// A memory budget shared by all calls. A client, identified by <see cref="Caller.Share"/>, can reserve at most three quarters of the
 /// budget, so that it cannot starve other clients. Each client's waiting calls form a queue, and the queues take turns.
 /// </summary>
-/// <param name="getKeptPart">Returns the part of the budget that is not lent to others. What is reserved already stays so.</param>
+/// <param name="getKeptPart">Returns the part of the budget that is not lent to others. Existing reservations stay.</param>
 internal sealed class MemoryBudget(long bytesMax, Func<double>? getKeptPart = null)
 {
     private readonly Lock _lock = new();

@@ -70,7 +70,7 @@ internal enum MethodTraits
     /// <summary>A call lasts as long as its client wishes, so it counts as a stream.</summary>
     Lasting = 8,
 
-    /// <summary>Each connection has room for one such call, so a client that is connected can watch and keep its leases.</summary>
+    /// <summary>Each connection has capacity for one such call, so a client that is connected can watch and keep its leases.</summary>
     Prepaid = 16,
 }
 

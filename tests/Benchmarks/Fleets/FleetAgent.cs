@@ -121,7 +121,10 @@ internal sealed class FleetAgent(AllEndpoints client, string name, CancellationT
             {
                 var create = new WatchCreateRequest
                 {
-                    Key = KeyOf(prefix, 0), RangeEnd = EndOf(prefix), StartRevision = _known[prefix] + 1, WatchId = prefix + 1,
+                    Key = KeyOf(prefix, 0),
+                    RangeEnd = EndOf(prefix),
+                    StartRevision = _known[prefix] + 1,
+                    WatchId = prefix + 1,
                 };
                 await call.RequestStream.WriteAsync(new() { CreateRequest = create }, end);
             }

@@ -28,7 +28,8 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
     public async Task RunAsync(TimeSpan changesTime)
     {
         await Parallel.ForAsync(
-            0, FleetAgent.Prefixes * KeysPerPrefix, end, async (key, _) => await PutAsync(key % FleetAgent.Prefixes, key / FleetAgent.Prefixes));
+            0, FleetAgent.Prefixes * KeysPerPrefix, end,
+            async (key, _) => await PutAsync(key % FleetAgent.Prefixes, key / FleetAgent.Prefixes));
         var (_, firstTerm) = await cluster.FindLeaderAsync(_writer, end);
         await MeasureAsync("join", JoinAsync);
         record(FailedWrites, _agents.Sum(static agent => agent.FailedWrites));
@@ -72,8 +73,8 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
     {
         var started = Stopwatch.GetTimestamp();
         await run();
-        var isComplete = await WaitForAllAsync();
-        record($"fleet: {step}, until all are served (s)", isComplete ? Stopwatch.GetElapsedTime(started).TotalSeconds : double.PositiveInfinity);
+        var seconds = await WaitForAllAsync() ? Stopwatch.GetElapsedTime(started).TotalSeconds : double.PositiveInfinity;
+        record($"fleet: {step}, until all are served (s)", seconds);
     }
 
     private async Task SendChangesAsync(TimeSpan duration)
@@ -107,6 +108,7 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
         var value = new byte[ValueBytes];
         BitConverter.TryWriteBytes(value, Stopwatch.GetTimestamp());
         var put = new PutRequest { Key = FleetAgent.KeyOf(prefix, number), Value = UnsafeByteOperations.UnsafeWrap(value) };
-        return (await _writer.RetryAsync(channel => new KV.KVClient(channel).PutAsync(put, cancellationToken: end), null, end)).Header.Revision;
+        var response = await _writer.RetryAsync(channel => new KV.KVClient(channel).PutAsync(put, cancellationToken: end), null, end);
+        return response.Header.Revision;
     }
 }

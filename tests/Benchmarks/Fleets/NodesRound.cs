@@ -51,8 +51,11 @@ internal sealed class NodesRound(TlsCluster cluster, Action<string, double> reco
                 record("5,000 nodes: 99th percentile of writes (ms)", latencies.Percentile(0.99).TotalMilliseconds);
             }
 
-            if (failures > 0 || latencies.Percentile(0.99).TotalMilliseconds >= P99MsMax || background.Exists(static task => task.IsCompleted))
+            if (failures > 0 || latencies.Percentile(0.99).TotalMilliseconds >= P99MsMax
+                || background.Exists(static task => task.IsCompleted))
+            {
                 break;
+            }
         }
 
         record($"most nodes with a 99th percentile below {P99MsMax} ms", sustained);
@@ -99,7 +102,8 @@ internal sealed class NodesRound(TlsCluster cluster, Action<string, double> reco
         using var call = new Watch.WatchClient((await server.PickAsync(end)).Channel).Watch(cancellationToken: end);
         foreach (var resource in new[] { Leases, Statuses })
         {
-            var (first, last) = (ByteString.CopyFromUtf8($"/registry/{resource.Name}/"), ByteString.CopyFromUtf8($"/registry/{resource.Name}0"));
+            var folder = $"/registry/{resource.Name}";
+            var (first, last) = (ByteString.CopyFromUtf8($"{folder}/"), ByteString.CopyFromUtf8($"{folder}0"));
             await call.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = first, RangeEnd = last, PrevKv = true } }, end);
         }
 

@@ -38,7 +38,8 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
             [
                 AtMost(0, FleetRound.FailedWrites), AtMost(0, FleetRound.LostLeases), AtMost(0, FleetRound.UnplannedElections),
                 AtMost(50, FleetRound.MedianPut), AtMost(500, FleetRound.LongestDelay),
-                TargetRow.AtMost(0.67, $"{NodesRound.CpuPerWrite} / baseline", _figures.RatioTo(ServerKind.Baseline, NodesRound.CpuPerWrite)),
+                TargetRow.AtMost(
+                    0.67, $"{NodesRound.CpuPerWrite} / baseline", _figures.RatioTo(ServerKind.Baseline, NodesRound.CpuPerWrite)),
             ],
             text, HasFailures: false);
 
