@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Runtime.CompilerServices;
 using Raft.KeyValue.Auth;
+using Raft.KeyValue.Compacting;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
@@ -40,6 +42,9 @@ public sealed class KeyValueStore
     private readonly Overlay _overlay = new();
     private WriteMoment _latest;
 
+    /// <summary>Receives the result of the latest marking. Null once that has been swept, or if the contents have been replaced.</summary>
+    private StrongBox<Garbage?>? _marked;
+
     /// <summary>Opens the store. An empty store is at revision 1.</summary>
     /// <param name="ordered">The ordered store that holds the data. The caller is responsible for disposing of it.</param>
     /// <exception cref="InvalidDataException">The data format is not supported.</exception>
@@ -62,7 +67,7 @@ public sealed class KeyValueStore
     public long CompactedRevision => State.CompactedRevision;
 
     /// <summary>
-    /// Whether compacted versions still occupy disk space. Call <see cref="StoreTransaction.CompactStep"/> until this is false.
+    /// Whether compacted versions still occupy disk space. Call <see cref="CompactStep"/> until this is false.
     /// </summary>
     public bool HasCompactionWork => State.HasCompactionWork;
 
@@ -71,6 +76,16 @@ public sealed class KeyValueStore
     /// <see cref="CompactedRevision"/> while <see cref="HasCompactionWork"/> is true.
     /// </summary>
     public long CompactionProgress => HasCompactionWork ? State.NextCompaction.Main - 1 : CompactedRevision;
+
+    /// <summary>Whether the next step of a compaction would have to find garbage first, which is slow.</summary>
+    public bool NeedsMarking => HasCompactionWork && _marked?.Value is null;
+
+    /// <summary>Whether long runs of keys are deleted as ranges. This depends on the cluster version, and no response on it.</summary>
+    public bool WritesRanges
+    {
+        get => _overlay.WritesRanges;
+        set => _overlay.WritesRanges = value;
+    }
 
     /// <summary>The current users and roles.</summary>
     public AuthState Auth { get; private set; }
@@ -102,6 +117,7 @@ public sealed class KeyValueStore
             _cache?.Reset(state.Revision);
         else
             _cache?.Update(batch, state.Revision);
+        batch.Prepend(_overlay.Ranges);
         _ordered.Write(batch);
         (State, Auth, Quotas, _latest) = (state, transaction.Auth, transaction.Quotas, transaction.LatestMoment);
         Standby = transaction.Standby;
@@ -109,15 +125,57 @@ public sealed class KeyValueStore
         return true;
     }
 
+    /// <summary>Returns the work that finds garbage for the following steps of a compaction.</summary>
+    /// <returns>
+    /// Work for any thread. Commands can be applied in the meantime, but no steps. Its argument is called for each change, and can pause
+    /// the work, or throw to cancel it.
+    /// </returns>
+    public Action<Action> BeginMarking()
+    {
+        var (marked, writesRanges) = (_marked = new(), WritesRanges);
+        return onChange =>
+        {
+            using var view = _ordered.OpenView();
+            var state = StoreState.Read(view);
+            var reader = new CommittedReader(view, cache: null, state.Revision) { Sizes = Sizes };
+            marked.Value = Marker.Mark(reader, state, writesRanges, onChange);
+        };
+    }
+
+    /// <summary>
+    /// Deletes compacted records from disk, in a transaction of its own. This step is not replicated: members perform it independently, and
+    /// its progress does not affect responses.
+    /// </summary>
+    /// <param name="recordsMax">The number of records at which the step ends. A range can exceed it.</param>
+    public void CompactStep(int recordsMax) => Commit(PrepareCompactStep(records => records >= recordsMax, out _));
+
     /// <summary>Opens a view of the committed data.</summary>
     public StoreView OpenView() => new(new CommittedState(_ordered.OpenView(), _cache, Auth, Sizes));
 
     /// <summary>Reloads the state after a snapshot has replaced the contents of the ordered store.</summary>
     public void Reload()
     {
-        State = StoreState.Read(_ordered);
+        (State, _marked) = (StoreState.Read(_ordered), null);
         _cache?.Reset(State.Revision);
         (Auth, Quotas, Standby) = (AuthState.Load(Reader, State.Auth), QuotaSet.Load(Reader), StandbyTable.Load(Reader));
         _latest = RevisionTimes.ReadBack(Reader, Revision).FirstOrDefault();
+    }
+
+    /// <summary>Returns the transaction of a <see cref="CompactStep"/>. The caller must commit it.</summary>
+    internal StoreTransaction PrepareCompactStep(Func<long, bool> shouldStop, out CompactionStep step)
+    {
+        if (NeedsMarking)
+            BeginMarking()(static () => { });
+
+        var transaction = Begin();
+        step = default;
+        if (_marked?.Value is { } garbage)
+        {
+            var sweep = new Sweep(garbage, _overlay, State, shouldStop);
+            _marked = transaction.RunSweep(sweep) ? null : _marked;
+            step = new(sweep.Records, transaction.ObsoleteBytes);
+        }
+
+        return transaction;
     }
 }

@@ -2,6 +2,7 @@
 
 using System.Runtime.InteropServices;
 using Raft.KeyValue.Auth;
+using Raft.KeyValue.Compacting;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Leases;
 using Raft.KeyValue.Maintenance;
@@ -145,25 +146,6 @@ public sealed class StoreTransaction
         return result;
     }
 
-    /// <summary>
-    /// Deletes compacted versions from disk. This step is not replicated: members perform it independently, and its progress does not
-    /// affect responses.
-    /// </summary>
-    /// <param name="maxChanges">Maximum number of changes to process. Each one costs at most two reads and four deletes.</param>
-    /// <param name="shouldStop">Called between changes. If it returns true, the step ends early.</param>
-    /// <returns>Whether there is more to delete.</returns>
-    public bool CompactStep(int maxChanges, Func<bool>? shouldStop = null)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxChanges);
-        if (!_state.HasCompactionWork)
-            return false;
-        var next = Compaction.Step(_overlay, _state, maxChanges, shouldStop);
-        if (_times.Latest != default && next.Main > _state.NextCompaction.Main)
-            _times.RemoveBefore(next.Main, previous: _state.NextCompaction.Main);
-        _state = _state with { NextCompaction = next };
-        return _state.HasCompactionWork;
-    }
-
     /// <summary>Makes the imported snapshot of a source the data of its standby.</summary>
     public void BeginFollowing(StandbyState state) => _standby.Set(state);
 
@@ -229,6 +211,16 @@ public sealed class StoreTransaction
     /// <summary>Stores a caller-defined value outside the client keyspace. The buffer must not be modified until the commit.</summary>
     public void PutNodeValue(ReadOnlySpan<byte> name, ReadOnlyMemory<byte> value) => _overlay.Put(KeyLayout.NodeKey(name), value);
 
+    /// <inheritdoc cref="Sweep.Run"/>
+    internal bool RunSweep(Sweep sweep)
+    {
+        var isComplete = sweep.Run();
+        if (_times.Latest != default && sweep.Next.Main > _state.NextCompaction.Main)
+            _times.RemoveBefore(sweep.Next.Main, previous: _state.NextCompaction.Main);
+        _state = _state with { NextCompaction = sweep.Next };
+        return isComplete;
+    }
+
     /// <summary>Completes the transaction. Its events and other results remain available.</summary>
     /// <param name="initial">The state record before the transaction.</param>
     /// <param name="state">The state record after the transaction.</param>
@@ -243,7 +235,7 @@ public sealed class StoreTransaction
         state = _state = _state with { Sessions = _sessions.State, Auth = _auth.State.Version };
         if (state != initial)
             _overlay.Put(KeyLayout.State, state.Encode());
-        return _overlay.IsEmpty ? null : _overlay.TakeBatch();
+        return _overlay.IsEmpty && _overlay.Ranges.Count == 0 ? null : _overlay.TakeBatch();
     }
 
     private CommandResult Dispatch(Command command)

@@ -217,9 +217,11 @@ public sealed class StoreView : IDisposable
     /// </summary>
     /// <param name="bytesMax">The approximate memory budget (see <see cref="VersionExport"/>).</param>
     /// <param name="onRead">Called for each scanned record. It can throw to cancel the enumeration.</param>
-    /// <param name="isOutline">Whether only the lengths of the pairs are needed, which is faster.</param>
-    public IEnumerable<KeyVersion> Versions(long bytesMax, Action onRead, bool isOutline = false) => new VersionExport(
-        new CommittedReader(_committed.Ordered, cache: null, Revision), CompactedRevision, bytesMax, onRead, isOutline).Read();
+    /// <returns>The versions. Each pair is valid until the next one is read.</returns>
+    public IEnumerable<KeyVersion> Versions(long bytesMax, Action onRead) => CreateExport(bytesMax, onRead).Read();
+
+    /// <summary>Counts the <see cref="Versions"/>, which is much faster than listing them, and needs no memory.</summary>
+    public VersionTotals MeasureVersions(Action onRead) => CreateExport(bytesMax: 0, onRead).Measure();
 
     /// <summary>Enumerates the current keys of a range, without checking permissions. The view must stay open in the meantime.</summary>
     public IEnumerable<Protocol.Etcd.KeyValue> Pairs(ByteString first, ByteString end)
@@ -260,6 +262,9 @@ public sealed class StoreView : IDisposable
 
     internal RangeCounter? CreateCounter(MeteredReader reader) =>
         _committed is { Summary: { } summary, Counts: { } pages } ? new RangeCounter(reader, summary, pages) : null;
+
+    private VersionExport CreateExport(long bytesMax, Action onRead) =>
+        new(new CommittedReader(_committed.Ordered, cache: null, Revision), CompactedRevision, bytesMax, onRead);
 
     private bool ChecksAccess(AuthIdentity? identity) => State.Auth.IsEnabled || identity is not null;
 }

@@ -22,7 +22,7 @@ namespace Raft.Node;
 internal sealed class EventLoop
 {
     /// <summary>
-    /// Threshold for <see cref="IsLightlyLoaded"/>, applied to both the pending request count and the last apply batch size.
+    /// Threshold for <see cref="HasQueue"/>, applied to both the pending request count and the last apply batch size.
     /// </summary>
     private const int LightLoadMax = 2;
 
@@ -154,8 +154,10 @@ internal sealed class EventLoop
     public NodeStatus Status => Volatile.Read(ref _status);
 
     /// <inheritdoc cref="Node.IsLightlyLoaded"/>
-    public bool IsLightlyLoaded =>
-        _intake.Limiter.PendingRequests <= LightLoadMax && _applyQueue.LastBatchSize <= LightLoadMax && !HistoryCompaction.IsRunning;
+    public bool IsLightlyLoaded => !HasQueue && !HistoryCompaction.IsRunning;
+
+    /// <inheritdoc cref="Node.HasQueue"/>
+    public bool HasQueue => _intake.Limiter.PendingRequests > LightLoadMax || _applyQueue.LastBatchSize > LightLoadMax;
 
     // ---- Iterations ----
 

@@ -71,7 +71,8 @@ public static class InitialState
         directory.Set(members);
         directory.Write(transaction);
         var configuration = new Configuration([.. members.Select(member => new MemberId(member.ID))], []);
-        var version = Math.Max(state.Compresses ? ClusterVersion.Compression : 0, transaction.ClusterVersionMin);
+        var files = state.HasRangeDeletions ? ClusterVersion.RangeDeletions : state.Compresses ? ClusterVersion.Compression : 0;
+        var version = Math.Max(files, transaction.ClusterVersionMin);
         new AppliedRecord(Origin, configuration) { ClusterVersion = version }.Write(transaction);
         store.Commit(transaction);
         await state.FlushAsync().ConfigureAwait(false);

@@ -54,10 +54,10 @@ public sealed class Node
     /// <summary>The node status as of the end of the last event loop iteration.</summary>
     public NodeStatus Status => _loop.Status;
 
-    /// <summary>
-    /// Whether the load is low: there are at most two pending requests on this member, the most recent apply batch had at most two
-    /// entries, and no history compaction is running.
-    /// </summary>
+    /// <summary>Whether more than two requests are pending on this member, or the latest batch had more than two entries.</summary>
+    public bool HasQueue => _loop.HasQueue;
+
+    /// <summary>Whether no requests are queuing, and no history compaction is running.</summary>
     public bool IsLightlyLoaded => _loop.IsLightlyLoaded;
 
     /// <summary>

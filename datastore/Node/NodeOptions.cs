@@ -61,7 +61,7 @@ public sealed record NodeOptions
     /// </summary>
     public int KeysPerIterationMax { get; init; } = 1_000;
 
-    /// <summary>The most changes that a step of a compaction removes, unless writes outpace it, and keys that a step converts.</summary>
+    /// <summary>The most records that a step of a compaction removes, unless writes outpace it, and keys that a step converts.</summary>
     public int CompactionBatchSize { get; init; } = 1_000;
 
     /// <summary>Maximum number of expired leases revoked per second. The rest are revoked later.</summary>

@@ -48,6 +48,12 @@ public sealed record NodePorts(
     /// </summary>
     public Action<long, RevokedKeys, bool> LeaseRevoked { get; init; } = static (_, _, _) => { };
 
+    /// <summary>
+    /// Runs a long read of the store outside the event loop, at the same time as other background work. The read often calls its argument,
+    /// which can pause it, or throw <see cref="OperationCanceledException"/> if the member stops.
+    /// </summary>
+    public Action<Action<Action>> RunScan { get; init; } = static scan => scan(static () => { });
+
     /// <summary>Gets the duration of a step of history compaction, and calls back from any thread when the next one may run.</summary>
     public Action<TimeSpan, Action> PauseCompaction { get; init; } = static (_, resume) => resume();
 

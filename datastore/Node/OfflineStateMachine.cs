@@ -93,11 +93,7 @@ public sealed class OfflineStateMachine : IDisposable
         }
 
         if (_store.HasCompactionWork)
-        {
-            var transaction = _store.Begin();
-            transaction.CompactStep(KeysPerStepMax);
-            _store.Commit(transaction);
-        }
+            _store.CompactStep(KeysPerStepMax);
     }
 
     /// <summary>Changes the store without a log entry. This is safe only before the data belongs to a cluster.</summary>

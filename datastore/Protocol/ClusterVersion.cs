@@ -50,6 +50,9 @@ public static class ClusterVersion
     /// <summary>The first version in which the segments of the log are not named like the logs that administrators delete.</summary>
     public const uint SegmentNames = 9;
 
+    /// <summary>The first version in which the files of the store can contain range deletions.</summary>
+    public const uint RangeDeletions = 9;
+
     /// <summary>The highest version that this software supports.</summary>
     public const uint Latest = 9;
 

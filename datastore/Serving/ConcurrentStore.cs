@@ -2,6 +2,7 @@
 
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
+using Raft.KeyValue.Compacting;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Sessions;
 using Raft.KeyValue.Tenants;
@@ -14,9 +15,8 @@ namespace Raft.Serving;
 /// <see cref="KeyValueStore"/>, which is not thread-safe.
 /// </summary>
 /// <remarks>
-/// The following methods and properties are reserved for the writer and must not be called concurrently: <see cref="Begin"/>,
-/// <see cref="Commit"/>, <see cref="Reload"/>, <see cref="Revision"/>, <see cref="CompactedRevision"/>, <see cref="HasCompactionWork"/> and
-/// <see cref="CompactionProgress"/>. Everything else is thread-safe.
+/// These members are reserved for the writer and must not be used concurrently: <see cref="Begin"/>, <see cref="Commit"/>,
+/// <see cref="Reload"/>, <see cref="Revision"/>, <see cref="WritesRanges"/>, and those for compaction. Everything else is thread-safe.
 /// </remarks>
 public sealed class ConcurrentStore : IDisposable
 {
@@ -34,6 +34,7 @@ public sealed class ConcurrentStore : IDisposable
     private TaskCompletionSource _quotaChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile StandbyState _standby;
     private long _writtenBytes;
+    private long _changes;
 
     /// <summary>
     /// The commit count, used to detect stale views. A view opened before the last commit must not be shared with new readers.
@@ -73,8 +74,18 @@ public sealed class ConcurrentStore : IDisposable
     /// <inheritdoc cref="KeyValueStore.CompactionProgress"/>
     public long CompactionProgress => _store.CompactionProgress;
 
-    /// <summary>The number of changes that commits have added to the history since startup. Intended for the writer.</summary>
-    public long Changes { get; private set; }
+    /// <inheritdoc cref="KeyValueStore.NeedsMarking"/>
+    public bool NeedsMarking => _store.NeedsMarking;
+
+    /// <inheritdoc cref="KeyValueStore.WritesRanges"/>
+    public bool WritesRanges
+    {
+        get => _store.WritesRanges;
+        set => _store.WritesRanges = value;
+    }
+
+    /// <summary>The number of changes that commits have added to the history since startup.</summary>
+    public long Changes => Volatile.Read(ref _changes);
 
     /// <summary>The current users and roles.</summary>
     public AuthState Auth => Volatile.Read(ref _auth);
@@ -130,8 +141,21 @@ public sealed class ConcurrentStore : IDisposable
             Volatile.Write(ref _writtenBytes, _writtenBytes + Math.Max(0, growth + obsoleteBytes));
         }
 
-        Changes += transaction.Events.Count;
+        Volatile.Write(ref _changes, _changes + transaction.Events.Count);
         Operations.Add(transaction.Operations);
+    }
+
+    /// <inheritdoc cref="KeyValueStore.BeginMarking"/>
+    public Action<Action> BeginMarking() => _store.BeginMarking();
+
+    /// <inheritdoc cref="KeyValueStore.CompactStep"/>
+    public void CompactStep(int recordsMax) => CompactStep(records => records >= recordsMax);
+
+    /// <summary>Runs a step of a compaction until a function of the number of its records returns true.</summary>
+    public CompactionStep CompactStep(Func<long, bool> shouldStop)
+    {
+        Commit(_store.PrepareCompactStep(shouldStop, out var step));
+        return step;
     }
 
     /// <summary>Opens a view of the committed data. Readers share a single view of the ordered store until the next commit.</summary>

@@ -13,6 +13,7 @@ namespace Raft.Backup.Bolt;
 internal readonly record struct BoltMeta(int PageBytes, long Root, long Freelist, long PageCount, ulong Transaction)
 {
     public const int Copies = 2;
+    public const long NoFreelist = -1;
     public const int EncodedBytes = BoltPage.HeaderBytes + ChecksumOffset + sizeof(ulong);
 
     private const uint Magic = 0xED0CDAED;
@@ -41,7 +42,8 @@ internal readonly record struct BoltMeta(int PageBytes, long Root, long Freelist
     /// <summary>Encodes the page. As in bbolt, the transaction ID determines which of the two copies it is.</summary>
     public byte[] Encode()
     {
-        var page = BoltPage.Create((long)(Transaction % Copies), BoltPageKind.Meta);
+        var page = new byte[BoltPage.Bytes];
+        BoltPage.Encode(page, (long)(Transaction % Copies), BoltPageKind.Meta, [], []);
         var fields = page.AsSpan(BoltPage.HeaderBytes);
         WriteUInt32LittleEndian(fields, Magic);
         WriteUInt32LittleEndian(fields[4..], Version);

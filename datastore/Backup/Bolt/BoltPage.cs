@@ -9,7 +9,6 @@ internal enum BoltPageKind : ushort
     Branch = 0x01,
     Leaf = 0x02,
     Meta = 0x04,
-    Freelist = 0x10,
 }
 
 /// <summary>An entry in a leaf page, or a reference from a branch page to a child and its first key.</summary>
@@ -18,6 +17,9 @@ internal readonly record struct BoltElement(ReadOnlyMemory<byte> Key, ReadOnlyMe
 {
     public int EncodedBytes => BoltPage.ElementBytes + Key.Length + Value.Length;
 }
+
+/// <summary>An element whose key and value are at an offset in the data of its node.</summary>
+internal readonly record struct BoltSlot(int Offset, int KeyLength, int ValueLength, bool IsBucket, long Child);
 
 /// <summary>A node of a B+ tree. If it does not fit into one page, it continues on the following overflow pages.</summary>
 /// <remarks>
@@ -29,7 +31,7 @@ internal readonly record struct BoltElement(ReadOnlyMemory<byte> Key, ReadOnlyMe
 /// The keys and values follow the last element; offsets are relative to their element. bbolt uses the machine's byte order. Only
 /// little-endian files are supported.
 /// </remarks>
-internal sealed record BoltPage(long Id, BoltPageKind Kind, IReadOnlyList<BoltElement> Elements)
+internal sealed record BoltPage(BoltPageKind Kind, IReadOnlyList<BoltElement> Elements)
 {
     /// <summary>The page size of written files.</summary>
     public const int Bytes = 4096;
@@ -40,19 +42,8 @@ internal sealed record BoltPage(long Id, BoltPageKind Kind, IReadOnlyList<BoltEl
     /// <summary>The size of a bucket header: u64 root page, u64 sequence. If the root page is 0, the only leaf follows inline.</summary>
     public const int BucketBytes = 16;
 
-    /// <summary>The number of pages that <see cref="Encode"/> fills, including overflow pages.</summary>
-    public int PageCount => (HeaderBytes + Elements.Sum(static element => element.EncodedBytes) + Bytes - 1) / Bytes;
-
-    /// <summary>Allocates pages and writes their header.</summary>
-    public static byte[] Create(long id, BoltPageKind kind, int elements = 0, int pages = 1)
-    {
-        var page = new byte[pages * Bytes];
-        WriteInt64LittleEndian(page, id);
-        WriteUInt16LittleEndian(page.AsSpan(8), (ushort)kind);
-        WriteUInt16LittleEndian(page.AsSpan(10), (ushort)elements);
-        WriteInt32LittleEndian(page.AsSpan(12), pages - 1);
-        return page;
-    }
+    /// <summary>Returns the number of pages for a node, including overflow pages.</summary>
+    public static int CountPages(int elements, int dataBytes) => (HeaderBytes + (elements * ElementBytes) + dataBytes + Bytes - 1) / Bytes;
 
     public static long ReadPageCount(ReadOnlySpan<byte> header) => 1L + ReadUInt32LittleEndian(header[12..]);
 
@@ -89,35 +80,39 @@ internal sealed record BoltPage(long Id, BoltPageKind Kind, IReadOnlyList<BoltEl
             end = valueEnd;
         }
 
-        return new(id, kind, elements);
+        return new(kind, elements);
     }
 
-    public byte[] Encode()
+    /// <summary>Fills the pages of a node.</summary>
+    /// <param name="data">The keys and values of the elements.</param>
+    public static void Encode(Span<byte> pages, long id, BoltPageKind kind, ReadOnlySpan<BoltSlot> slots, ReadOnlySpan<byte> data)
     {
-        var page = Create(Id, Kind, Elements.Count, PageCount);
-        var (offset, end) = (HeaderBytes, HeaderBytes + (Elements.Count * ElementBytes));
-        foreach (var (key, value, isBucket, child) in Elements)
+        WriteInt64LittleEndian(pages, id);
+        WriteUInt16LittleEndian(pages[8..], (ushort)kind);
+        WriteUInt16LittleEndian(pages[10..], (ushort)slots.Length);
+        WriteInt32LittleEndian(pages[12..], (pages.Length / Bytes) - 1);
+        var (offset, dataStart) = (HeaderBytes, HeaderBytes + (slots.Length * ElementBytes));
+        foreach (var slot in slots)
         {
-            var fields = page.AsSpan(offset);
-            if (Kind == BoltPageKind.Leaf)
+            var fields = pages[offset..];
+            if (kind == BoltPageKind.Leaf)
             {
-                WriteInt32LittleEndian(fields, isBucket ? 1 : 0);
+                WriteInt32LittleEndian(fields, slot.IsBucket ? 1 : 0);
                 fields = fields[sizeof(uint)..];
-                WriteInt32LittleEndian(fields[8..], value.Length);
+                WriteInt32LittleEndian(fields[8..], slot.ValueLength);
             }
             else
             {
-                WriteInt64LittleEndian(fields[8..], child);
+                WriteInt64LittleEndian(fields[8..], slot.Child);
             }
 
-            WriteInt32LittleEndian(fields, end - offset);
-            WriteInt32LittleEndian(fields[4..], key.Length);
-            key.CopyTo(page.AsMemory(end));
-            value.CopyTo(page.AsMemory(end + key.Length));
-            (offset, end) = (offset + ElementBytes, end + key.Length + value.Length);
+            WriteInt32LittleEndian(fields, dataStart + slot.Offset - offset);
+            WriteInt32LittleEndian(fields[4..], slot.KeyLength);
+            offset += ElementBytes;
         }
 
-        return page;
+        data.CopyTo(pages[dataStart..]);
+        pages[(dataStart + data.Length)..].Clear();
     }
 
     private static InvalidDataException Damaged(long id) => new(id == 0 ? "An inline bucket is damaged." : $"Page {id} is damaged.");

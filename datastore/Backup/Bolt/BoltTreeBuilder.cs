@@ -1,38 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Buffers;
+using System.Runtime.InteropServices;
+
 namespace Raft.Backup.Bolt;
 
-/// <summary>
-/// Builds a B+ tree bottom-up from sorted entries and keeps about one page per level in memory. Pages get consecutive IDs in the order of
-/// their completion, so children precede their parent and the root is last.
-/// </summary>
-internal sealed class BoltTreeBuilder
+/// <summary>The size of the entries of a tree.</summary>
+/// <param name="Bytes">The total <see cref="BoltElement.EncodedBytes"/>.</param>
+internal readonly record struct BoltSize(long Count, long Bytes, int KeyBytesMax)
 {
-    /// <summary>Minimum number of elements per page. bbolt panics during a later deletion if a branch has only one child.</summary>
+    public BoltSize Add(BoltElement entry) => new(Count + 1, Bytes + entry.EncodedBytes, Math.Max(KeyBytesMax, entry.Key.Length));
+}
+
+/// <summary>
+/// Builds a B+ tree bottom-up from sorted entries, and keeps about one node per level in memory. Nodes get consecutive pages in the order
+/// of their completion, so children precede their parent and the root is last.
+/// </summary>
+/// <param name="write">Returns the memory for the next pages.</param>
+internal sealed class BoltTreeBuilder(long firstId, Func<int, Memory<byte>> write)
+{
+    /// <summary>
+    /// The size at which a node is complete. A large node wastes little of its last page, and bbolt splits it when it changes it.
+    /// </summary>
+    private const int NodeBytes = 64 << 10;
+
+    /// <summary>Minimum number of elements per node. bbolt panics during a later deletion if a branch has only one child.</summary>
     private const int ElementsMin = 2;
 
-    /// <summary>The elements that are not yet part of a page, starting with the leaf level.</summary>
+    /// <summary>The elements that are not yet part of a node, starting with the leaf level.</summary>
     private readonly List<Level> _levels = [new()];
 
-    private readonly Queue<BoltPage> _completed = new();
-    private long _nextId;
+    /// <summary>The first page after those that have been written.</summary>
+    public long NextId { get; private set; } = firstId;
 
-    private BoltTreeBuilder(long firstId) => _nextId = firstId;
-
-    public static IEnumerable<BoltPage> Build(IEnumerable<BoltElement> entries, long firstId)
+    /// <summary>Returns the most pages that a tree can need, in whichever order its entries come. The excess is at most 1/16.</summary>
+    public static long GetPagesMax(BoltSize size)
     {
-        var tree = new BoltTreeBuilder(firstId);
-        foreach (var entry in entries)
-        {
-            tree.Add(0, entry);
-            while (tree._completed.TryDequeue(out var page))
-                yield return page;
-        }
+        var nodes = Math.Clamp(size.Count / ElementsMin, 1, (size.Bytes / NodeBytes) + 1);
+        var pages = (size.Bytes + (nodes * (BoltPage.HeaderBytes + BoltPage.Bytes - 1))) / BoltPage.Bytes;
+        var parents = size with { Count = nodes, Bytes = nodes * (BoltPage.ElementBytes + size.KeyBytesMax) };
+        return nodes == 1 ? pages : pages + GetPagesMax(parents);
+    }
 
-        for (var height = 0; height < tree._levels.Count; height++)
-            tree.CompletePage(height, tree._levels[height].Elements.Count, isRoot: height == tree._levels.Count - 1);
-        foreach (var page in tree._completed)
-            yield return page;
+    /// <summary>Copies an entry into the tree.</summary>
+    public void Add(BoltElement entry) => Add(0, entry);
+
+    /// <summary>Writes the remaining nodes. Returns the page of the root.</summary>
+    public long Complete()
+    {
+        for (var height = 0; ; height++)
+        {
+            var (id, isRoot) = (NextId, height == _levels.Count - 1);
+            CompleteNode(height, _levels[height].Slots.Count, isRoot);
+            if (isRoot)
+                return id;
+        }
     }
 
     private void Add(int height, BoltElement element)
@@ -40,31 +62,41 @@ internal sealed class BoltTreeBuilder
         if (height == _levels.Count)
             _levels.Add(new());
         var level = _levels[height];
-        var wasFull = level.Bytes > BoltPage.Bytes;
-        level.Elements.Add(element);
-        level.Bytes += element.EncodedBytes;
+        level.Slots.Add(new(level.Data.WrittenCount, element.Key.Length, element.Value.Length, element.IsBucket, element.Child));
+        level.Data.Write(element.Key.Span);
+        level.Data.Write(element.Value.Span);
 
-        // Hold back one element before completing a page, so that the last page of the level has enough elements.
-        if (wasFull && level.Elements.Count >= 2 * ElementsMin)
-            CompletePage(height, level.Elements.Count - ElementsMin, isRoot: false);
+        // Hold back some elements, so that the last node of the level has enough.
+        var count = level.Slots.Count - ElementsMin;
+        if (count >= ElementsMin && level.Slots[count].Offset + (count * BoltPage.ElementBytes) >= NodeBytes)
+            CompleteNode(height, count, isRoot: false);
     }
 
-    private void CompletePage(int height, int count, bool isRoot)
+    private void CompleteNode(int height, int count, bool isRoot)
     {
-        var level = _levels[height];
-        var page = new BoltPage(_nextId, height == 0 ? BoltPageKind.Leaf : BoltPageKind.Branch, level.Elements[..count]);
-        level.Elements.RemoveRange(0, count);
-        level.Bytes -= page.Elements.Sum(static element => element.EncodedBytes);
-        _nextId += page.PageCount;
-        _completed.Enqueue(page);
+        var (level, id) = (_levels[height], NextId);
+        var slots = CollectionsMarshal.AsSpan(level.Slots);
+        var data = level.Data.WrittenMemory;
+        var end = count < slots.Length ? slots[count].Offset : data.Length;
+        var pages = BoltPage.CountPages(count, end);
+        var kind = height == 0 ? BoltPageKind.Leaf : BoltPageKind.Branch;
+        BoltPage.Encode(write(pages * BoltPage.Bytes).Span, id, kind, slots[..count], data.Span[..end]);
+        NextId += pages;
         if (!isRoot)
-            Add(height + 1, new(page.Elements[0].Key, default, Child: page.Id));
+            Add(height + 1, new(data[..slots[0].KeyLength], default, Child: id));
+
+        foreach (ref var slot in slots[count..])
+            slot = slot with { Offset = slot.Offset - end };
+        level.Slots.RemoveRange(0, count);
+        level.Data.ResetWrittenCount();
+        level.Data.Write(data.Span[end..]);
     }
 
     private sealed class Level
     {
-        public List<BoltElement> Elements { get; } = [];
+        public List<BoltSlot> Slots { get; } = [];
 
-        public int Bytes { get; set; } = BoltPage.HeaderBytes;
+        /// <summary>The keys and values, as they follow each other in a node.</summary>
+        public ArrayBufferWriter<byte> Data { get; } = new();
     }
 }

@@ -17,7 +17,9 @@ internal static class EtcdSchema
     /// <summary>This server's own bucket. It exists only if there are quotas, and etcd ignores it.</summary>
     public const string QuotaBucket = "raftQuotasV1";
 
-    private const int RevisionBytes = 17;
+    /// <summary>The length of an encoded revision. A tombstone adds one byte.</summary>
+    public const int RevisionBytes = 17;
+
     private const byte Separator = (byte)'_';
     private const byte TombstoneMark = (byte)'t';
 
@@ -44,15 +46,15 @@ internal static class EtcdSchema
         : throw new InvalidDataException($"A number must have {sizeof(long)} bytes, got {bytes.Length}.");
 
     /// <summary>Encodes a revision: i64 main revision, an underscore, i64 sub revision, and the letter t for a tombstone.</summary>
-    public static byte[] EncodeRevision(long main, int sub = 0, bool isTombstone = false)
+    /// <param name="buffer">Memory for the result, or null to allocate it.</param>
+    public static ReadOnlyMemory<byte> EncodeRevision(long main, int sub = 0, bool isTombstone = false, byte[]? buffer = null)
     {
-        var bytes = new byte[isTombstone ? RevisionBytes + 1 : RevisionBytes];
+        var bytes = buffer ?? new byte[RevisionBytes + 1];
         BinaryPrimitives.WriteInt64BigEndian(bytes, main);
         bytes[8] = Separator;
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(9), sub);
-        if (isTombstone)
-            bytes[^1] = TombstoneMark;
-        return bytes;
+        bytes[RevisionBytes] = TombstoneMark;
+        return bytes.AsMemory(0, isTombstone ? RevisionBytes + 1 : RevisionBytes);
     }
 
     public static (long Main, int Sub, bool IsTombstone) DecodeRevision(ReadOnlySpan<byte> bytes)

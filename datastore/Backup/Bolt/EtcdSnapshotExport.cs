@@ -17,46 +17,47 @@ namespace Raft.Backup.Bolt;
 /// </summary>
 public static class EtcdSnapshotExport
 {
-    private const int ChunkBytes = 32 * 1024;
+    private const int ChunkBytes = 256 * 1024;
     private const long SortBytesMax = 32 * 1024 * 1024;
 
     private static readonly Comparer<BoltElement> ByKey =
         Comparer<BoltElement>.Create(static (left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));
 
+    /// <summary>Returns the chunks of <see cref="ReadBatches"/>. Each is valid until the next one is read.</summary>
+    public static IEnumerable<SnapshotResponse> ReadChunks(StoreView view, Action onRead) =>
+        ReadBatches(view, onRead).SelectMany(static batch => batch);
+
     /// <summary>
-    /// Returns the snapshot in chunks. The enumeration blocks on the disk, and reads all keys and the history before the first chunk. As
-    /// in etcd, the checksum is a separate chunk that <c>remaining_bytes</c> does not count.
+    /// Returns the snapshot in batches of chunks. The enumeration blocks on the disk, and scans all keys and the history before the first
+    /// batch. As in etcd, the checksum is a separate chunk that <c>remaining_bytes</c> does not count.
     /// </summary>
     /// <param name="onRead">Called for each scanned record. It can pause the export, or throw to cancel it.</param>
-    public static IEnumerable<SnapshotResponse> ReadChunks(StoreView view, Action onRead)
+    /// <returns>The batches. Each stays valid while the next one is read, but no longer.</returns>
+    public static IEnumerable<List<SnapshotResponse>> ReadBatches(StoreView view, Action onRead)
     {
         var writer = new BoltWriter(GetBuckets(view, onRead));
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var (chunk, filled, remaining) = (new byte[ChunkBytes], 0, writer.LengthBytes);
-        foreach (var pages in writer.EncodePages())
+        var remaining = writer.LengthBytes;
+        foreach (var part in writer.Encode())
         {
-            hash.AppendData(pages);
-            for (var offset = 0; offset < pages.Length; offset += BoltPage.Bytes)
+            List<SnapshotResponse> batch = [];
+            for (var offset = 0; offset < part.Length; offset += ChunkBytes)
             {
-                Array.Copy(pages, offset, chunk, filled, BoltPage.Bytes);
-                (filled, remaining) = (filled + BoltPage.Bytes, remaining - BoltPage.Bytes);
-                if (filled == ChunkBytes || remaining == 0)
-                {
-                    var blob = UnsafeByteOperations.UnsafeWrap(chunk.AsMemory(0, filled));
-                    yield return new() { Blob = blob, RemainingBytes = (ulong)remaining };
-                    (chunk, filled) = (GC.AllocateUninitializedArray<byte>(ChunkBytes), 0);
-                }
+                var chunk = part.Slice(offset, Math.Min(ChunkBytes, part.Length - offset));
+                hash.AppendData(chunk.Span);
+                remaining -= chunk.Length;
+                batch.Add(new() { Blob = UnsafeByteOperations.UnsafeWrap(chunk), RemainingBytes = (ulong)remaining });
             }
+
+            yield return batch;
         }
 
-        if (remaining != 0)
-            throw new InvalidOperationException("The view changed between the two passes of the snapshot.");
-        yield return new() { Blob = ByteString.CopyFrom(hash.GetHashAndReset()) };
+        yield return [new() { Blob = ByteString.CopyFrom(hash.GetHashAndReset()) }];
     }
 
     private static BoltBucket[] GetBuckets(StoreView view, Action onRead) =>
     [
-        new(KeyBucket, GetVersions(view, isOutline: false, onRead), GetVersions(view, isOutline: true, onRead)),
+        GetVersions(view, onRead),
         new(MetaBucket, GetCompaction(view.CompactedRevision)),
 
         // etcd's format cannot record a revocation in progress. Such a lease gets the shortest TTL, so that it expires after the restore.
@@ -70,9 +71,15 @@ public static class EtcdSnapshotExport
         .. GetQuotas([.. view.Quotas()]),
     ];
 
-    private static IEnumerable<BoltElement> GetVersions(StoreView view, bool isOutline, Action onRead) =>
-        view.Versions(SortBytesMax, onRead, isOutline).Select(static version =>
-            new BoltElement(EncodeRevision(version.Revision, version.Sub, version.IsTombstone), version.Pair));
+    private static BoltBucket GetVersions(StoreView view, Action onRead)
+    {
+        var (puts, tombstones, pairBytes) = view.MeasureVersions(onRead);
+        var bytes = ((puts + tombstones) * (BoltPage.ElementBytes + RevisionBytes)) + tombstones + pairBytes;
+        var key = new byte[RevisionBytes + 1];
+        var entries = view.Versions(SortBytesMax, onRead).Select(version =>
+            new BoltElement(EncodeRevision(version.Revision, version.Sub, version.IsTombstone, key), version.Pair));
+        return new(KeyBucket, entries, new(puts + tombstones, bytes, key.Length));
+    }
 
     /// <summary>The quotas are numbered, because a key cannot be empty, whereas a prefix can.</summary>
     private static BoltBucket[] GetQuotas(QuotaStatus[] quotas) => quotas is []

@@ -7,3 +7,6 @@ namespace Raft.KeyValue.History;
 /// <param name="Sub">The position of the change within its revision.</param>
 /// <param name="Pair">An encoded <c>mvccpb.KeyValue</c>. For a tombstone, it contains only the key.</param>
 public readonly record struct KeyVersion(long Revision, int Sub, bool IsTombstone, ReadOnlyMemory<byte> Pair);
+
+/// <summary>The numbers of <see cref="KeyVersion"/>s of each kind, and the total length of their pairs.</summary>
+public readonly record struct VersionTotals(long Puts, long Tombstones, long PairBytes);

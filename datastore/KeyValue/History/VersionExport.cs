@@ -13,8 +13,7 @@ namespace Raft.KeyValue.History;
 /// </remarks>
 /// <param name="bytesMax">The approximate memory budget.</param>
 /// <param name="onRead">Called for each scanned record. It can throw to cancel the export.</param>
-/// <param name="isOutline">Whether only the lengths of the pairs matter. Most large values are then zeros.</param>
-internal sealed class VersionExport(CommittedReader reader, long compacted, long bytesMax, Action onRead, bool isOutline)
+internal sealed class VersionExport(CommittedReader reader, long compacted, long bytesMax, Action onRead)
 {
     /// <summary>The approximate memory overhead of a buffered key or change, in bytes.</summary>
     private const int EntryBytes = 64;
@@ -23,10 +22,44 @@ internal sealed class VersionExport(CommittedReader reader, long compacted, long
     private const int PositionBytes = 32;
 
     private static readonly Comparer<ChangePosition> NewestFirst =
-        Comparer<ChangePosition>.Create(static (left, right) => (right.Main, right.Sub).CompareTo((left.Main, left.Sub)));
+        Comparer<ChangePosition>.Create(static (left, right) => right.CompareTo(left));
 
-    private byte[] _zeros = [];
+    private byte[] _pair = [];
 
+    /// <summary>Counts the versions that <see cref="Read"/> lists, in one scan that reads no large value.</summary>
+    public VersionTotals Measure()
+    {
+        var (count, tombstones, bytes) = (0L, 0L, 0L);
+        using var cursor = reader.OpenCursor();
+        for (var exists = cursor.SeekAtOrAfter([KeyLayout.Current]);
+            exists && cursor.Key[0] == KeyLayout.Current;
+            exists = cursor.MoveNext())
+        {
+            Add(cursor.Value);
+        }
+
+        using var scan = new ChangeScan(reader);
+        for (scan.Seek(compacted); scan.HasCurrent; scan.MoveNext())
+        {
+            var change = new StoredChange(scan.Record);
+            if (change.IsDelete)
+                (tombstones, bytes) = (tombstones + 1, bytes + TombstoneLength(change.Key));
+            var isReadable = !change.Replaced.IsEmpty
+                && (scan.Position.Main > compacted || StoredVersion.PositionOf(change.Replaced).Main == compacted);
+            Add(isReadable ? change.Replaced : default);
+        }
+
+        return new(count, tombstones, bytes);
+
+        void Add(ReadOnlySpan<byte> version)
+        {
+            onRead();
+            if (StoredVersion.Exists(version))
+                (count, bytes) = (count + 1, bytes + new StoredPair(StoredVersion.PairOf(version)).CompleteLength);
+        }
+    }
+
+    /// <summary>Lists the versions. Each pair is valid until the next one is read.</summary>
     public IEnumerable<KeyVersion> Read() => compacted > 0 ? ReadCompacted().Concat(ReadHistory()) : ReadHistory();
 
     private IEnumerable<KeyVersion> ReadCompacted()
@@ -36,20 +69,12 @@ internal sealed class VersionExport(CommittedReader reader, long compacted, long
         for (ChangePosition start = default; start != end;)
         {
             (var selected, start) = SelectOldest(start, end);
-            foreach (var ((storeKey, length), position) in selected)
+            foreach (var (storeKey, position) in selected)
             {
                 onRead();
-                yield return storeKey is not null ? LookUp(storeKey)
-                    : isOutline ? Outline(position, length)
-                    : ToPut(position, values.Load(position));
+                yield return storeKey is not null ? LookUp(storeKey) : ToPut(position, values.Load(position));
             }
         }
-    }
-
-    private KeyVersion Outline(ChangePosition position, int length)
-    {
-        _zeros = _zeros.Length < length ? new byte[length] : _zeros;
-        return new(position.Main, position.Sub, IsTombstone: false, _zeros.AsMemory(0, length));
     }
 
     private KeyVersion LookUp(byte[] storeKey)
@@ -59,16 +84,19 @@ internal sealed class VersionExport(CommittedReader reader, long compacted, long
     }
 
     /// <summary>Finds the readable versions in a range of positions, and shortens the range until their keys fit into memory.</summary>
-    /// <returns>The versions, oldest first, and the exclusive end of the shortened range.</returns>
-    private ((Selected Version, ChangePosition Position)[] Versions, ChangePosition End) SelectOldest(
+    /// <returns>
+    /// The versions, oldest first, and the exclusive end of the shortened range. Each has the key of the record that contains it, unless
+    /// its value is large.
+    /// </returns>
+    private ((byte[]? StoreKey, ChangePosition Position)[] Versions, ChangePosition End) SelectOldest(
         ChangePosition start, ChangePosition end)
     {
-        var selected = new PriorityQueue<Selected, ChangePosition>(NewestFirst);
+        var selected = new PriorityQueue<byte[]?, ChangePosition>(NewestFirst);
         var bytes = 0L;
         Scan([KeyLayout.Current]);
         Scan(KeyLayout.ChangeKey(new(compacted + 1, 0)));
         var versions = selected.UnorderedItems.ToArray();
-        Array.Sort(versions, static (left, right) => NewestFirst.Compare(right.Priority, left.Priority));
+        Array.Sort(versions, static (left, right) => left.Priority.CompareTo(right.Priority));
         return (versions, end);
 
         void Scan(byte[] first)
@@ -89,12 +117,11 @@ internal sealed class VersionExport(CommittedReader reader, long compacted, long
             if (start.IsAfter(position) || !end.IsAfter(position))
                 return;
 
-            var pair = new StoredPair(StoredVersion.PairOf(version));
-            var storeKey = pair.IsReference ? null : recordKey.ToArray();
-            selected.Enqueue(new(storeKey, pair.CompleteLength), position);
+            var storeKey = new StoredPair(StoredVersion.PairOf(version)).IsReference ? null : recordKey.ToArray();
+            selected.Enqueue(storeKey, position);
             bytes += SizeOf(storeKey);
             while (bytes > bytesMax && selected.Count > 1 && selected.TryDequeue(out var newest, out end))
-                bytes -= SizeOf(newest.StoreKey);
+                bytes -= SizeOf(newest);
         }
 
         static int SizeOf(byte[]? storeKey) => storeKey is null ? PositionBytes : storeKey.Length + EntryBytes;
@@ -102,7 +129,7 @@ internal sealed class VersionExport(CommittedReader reader, long compacted, long
 
     /// <remarks>
     /// The version that a put created is stored in the next change to the same key. Reading ahead finds most versions of frequently
-    /// changed keys, for which a lookup is slow.
+    /// changed keys, for which a lookup is slow. Deletes and large values do not need that.
     /// </remarks>
     private IEnumerable<KeyVersion> ReadHistory()
     {
@@ -114,6 +141,13 @@ internal sealed class VersionExport(CommittedReader reader, long compacted, long
         for (scan.Seek(compacted); scan.HasCurrent || changes.Count > 0;)
         {
             onRead();
+            if (changes.Count == 0 && FindDirectly(scan.Position, new StoredChange(scan.Record), values) is { } direct)
+            {
+                yield return direct;
+                scan.MoveNext();
+                continue;
+            }
+
             for (; scan.HasCurrent && bytes <= bytesMax; scan.MoveNext())
             {
                 var record = scan.Record.ToArray();
@@ -127,11 +161,15 @@ internal sealed class VersionExport(CommittedReader reader, long compacted, long
             var change = changes.Dequeue();
             bytes -= change.Record.Length + (2 * EntryBytes);
             var isKnown = replaced.Remove(change.Position, out var created);
-            yield return change.IsDelete ? ToTombstone(change)
-                : values.Find(change.Position) is { IsEmpty: false } pair ? ToPut(change.Position, pair)
-                : ToPut(isKnown ? created : HistoryVersions.LookUp(reader, change));
+            yield return FindDirectly(change.Position, new StoredChange(change.Record.Span), values)
+                ?? ToPut(isKnown ? created : HistoryVersions.LookUp(reader, change));
         }
     }
+
+    private KeyVersion? FindDirectly(ChangePosition position, StoredChange change, ValueScan values) =>
+        change.IsDelete ? ToTombstone(position, change.Key)
+        : values.Find(position) is { IsEmpty: false } pair ? ToPut(position, pair)
+        : null;
 
     private KeyVersion ToPut(ReadOnlyMemory<byte> version)
     {
@@ -139,17 +177,21 @@ internal sealed class VersionExport(CommittedReader reader, long compacted, long
         return new(revision, sub, IsTombstone: false, LargeValues.Complete(reader, StoredVersion.PairOf(version)));
     }
 
-    private static KeyVersion ToPut(ChangePosition position, ReadOnlySpan<byte> pair) =>
-        new(position.Main, position.Sub, IsTombstone: false, pair.ToArray());
-
-    private static KeyVersion ToTombstone(HistoryChange change)
+    private KeyVersion ToPut(ChangePosition position, ReadOnlySpan<byte> pair)
     {
-        var pair = new byte[StoredPair.EncodedLength(change.Key, 0, 0, 0, default, 0)];
-        StoredPair.Encode(pair, change.Key, 0, 0, 0, default, 0);
-        return new(change.Position.Main, change.Position.Sub, IsTombstone: true, pair);
+        var copy = GetBuffer(pair.Length);
+        pair.CopyTo(copy.Span);
+        return new(position.Main, position.Sub, IsTombstone: false, copy);
     }
 
-    /// <param name="StoreKey">The key of the record that contains the version, or null if it has a large value.</param>
-    /// <param name="Length">The length of the pair with its value.</param>
-    private readonly record struct Selected(byte[]? StoreKey, int Length);
+    private KeyVersion ToTombstone(ChangePosition position, ReadOnlySpan<byte> key)
+    {
+        var pair = GetBuffer(TombstoneLength(key));
+        StoredPair.Encode(pair.Span, key, 0, 0, 0, default, 0);
+        return new(position.Main, position.Sub, IsTombstone: true, pair);
+    }
+
+    private Memory<byte> GetBuffer(int length) => (_pair = _pair.Length < length ? new byte[length] : _pair).AsMemory(0, length);
+
+    private static int TombstoneLength(ReadOnlySpan<byte> key) => StoredPair.EncodedLength(key, 0, 0, 0, default, 0);
 }

@@ -52,7 +52,7 @@ internal static class KeyLayout
     public const byte Current = (byte)'k';
     public const byte Deleted = (byte)'d';
     public const byte Values = Ports.IOrderedStore.ValueKeyspace;
-    public const byte Changes = (byte)'H';
+    public const byte Changes = Ports.IOrderedStore.HistoryKeyspace;
     public const byte Index = (byte)'i';
     public const byte Meta = (byte)'m';
     public const byte Node = (byte)'n';
@@ -95,6 +95,9 @@ internal static class KeyLayout
 
     /// <summary>Returns the exclusive end of a keyspace.</summary>
     public static byte[] EndOf(byte keyspace) => [(byte)(keyspace + 1)];
+
+    /// <summary>Returns the smallest store key after that of a user key, which is the exclusive end of a range up to that key.</summary>
+    public static byte[] After(byte keyspace, ReadOnlySpan<byte> userKey) => [keyspace, .. userKey, 0];
 
     public static byte[] CurrentKey(ReadOnlySpan<byte> userKey) => Prefixed(Current, userKey);
 

@@ -17,8 +17,7 @@ internal enum ActiveAlarms : byte
 /// <summary>The state record: a single value that holds the store metadata needed by most commands.</summary>
 /// <param name="CompactedRevision">The oldest revision that can be read, or -1 before the first compaction.</param>
 /// <param name="NextCompaction">
-/// The first change that <see cref="Writing.Compaction"/> has not processed yet. It differs between members, so responses must not depend
-/// on it.
+/// The first change that no <see cref="Compacting.Sweep"/> has processed. It differs between members, so responses must not depend on it.
 /// </param>
 /// <param name="Alarms">The active alarms.</param>
 /// <param name="Sessions">The state of client sessions.</param>

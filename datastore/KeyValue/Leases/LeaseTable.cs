@@ -34,9 +34,17 @@ internal static class LeaseTable
     {
         if (Find(overlay, id) is null)
             return StoreError.LeaseNotFound;
-        writer.Delete(Keys(overlay, id).ToList());
+        DeleteFirstKeys(overlay, writer, id, [.. Keys(overlay, id)]);
         overlay.Delete(KeyLayout.LeaseKey(id));
         return null;
+    }
+
+    /// <summary>Deletes the first keys of a lease, which are neighbors in its index.</summary>
+    public static void DeleteFirstKeys(Overlay overlay, RevisionWriter writer, long id, List<byte[]> keys)
+    {
+        if (overlay.WritesRanges && keys.Count > overlay.Sizes.SingleDeletesMax)
+            overlay.DeleteRange(KeyLayout.AttachedKey(id, keys[0]), KeyLayout.AttachedKey(id, [.. keys[^1], 0]));
+        writer.Delete(keys);
     }
 
     /// <summary>Returns a lease, or null if it does not exist.</summary>

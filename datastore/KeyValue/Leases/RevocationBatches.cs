@@ -40,7 +40,7 @@ internal static class RevocationBatches
             batch.Add(key);
         }
 
-        writer.Delete(batch);
+        LeaseTable.DeleteFirstKeys(overlay, writer, id, batch);
         if (firstRemaining is null)
             overlay.Delete(KeyLayout.LeaseKey(id));
         else

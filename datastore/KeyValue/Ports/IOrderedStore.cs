@@ -13,6 +13,9 @@ public interface IOrderedStore : IOrderedReader
     /// </summary>
     const byte ValueKeyspace = (byte)'V';
 
+    /// <summary>The first byte of the keys of the history, whose oldest part each compaction deletes.</summary>
+    const byte HistoryKeyspace = (byte)'H';
+
     /// <summary>Opens a view of the current contents. It can be used from any thread.</summary>
     IOrderedReader OpenView();
 

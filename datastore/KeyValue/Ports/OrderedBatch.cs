@@ -28,6 +28,10 @@ public sealed class OrderedBatch
     /// <summary>Deletes a key. Has no effect if the key does not exist.</summary>
     public void Delete(ReadOnlyMemory<byte> key) => _writes.Add(new(OrderedWriteKind.Delete, key, default));
 
+    /// <summary>Deletes the keys from <paramref name="first"/> to before <paramref name="end"/>, which are in the same keyspace.</summary>
+    public void DeleteRange(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end) =>
+        _writes.Add(new(OrderedWriteKind.DeleteRange, first, end));
+
     /// <summary>Removes all writes, so that the batch can be reused.</summary>
     public void Clear() => _writes.Clear();
 
@@ -63,6 +67,24 @@ public sealed class OrderedBatch
         }
     }
 
+    /// <summary>Inserts range deletions before the sorted writes, and removes the deletions that they make unnecessary.</summary>
+    internal void Prepend(List<OrderedWrite> ranges)
+    {
+        if (ranges.Count == 0)
+            return;
+
+        ranges.Sort(static (left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));
+        var next = 0;
+        _writes.RemoveAll(write =>
+        {
+            while (next < ranges.Count && ranges[next].Value.Span.SequenceCompareTo(write.Key.Span) <= 0)
+                next++;
+            return write.Kind == OrderedWriteKind.Delete
+                && next < ranges.Count && ranges[next].Key.Span.SequenceCompareTo(write.Key.Span) <= 0;
+        });
+        _writes.InsertRange(0, ranges);
+    }
+
     private static void SortIfNeeded(Span<OrderedWrite> writes)
     {
         var sorted = 1;
@@ -79,6 +101,9 @@ public enum OrderedWriteKind : byte
     Put,
 
     Delete,
+
+    /// <summary>Deletes the keys from the write's key to before its value.</summary>
+    DeleteRange,
 }
 
 /// <summary>A single write in a batch.</summary>

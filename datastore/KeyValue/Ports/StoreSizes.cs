@@ -15,14 +15,20 @@ public sealed record StoreSizes
     /// <summary>The size of the changes at which a batch of log entries ends. Small entries can replace large values.</summary>
     public int BatchBytes { get; init; } = 2 * 1024 * 1024;
 
-    /// <summary>The number of deletes above which they are written in bulk.</summary>
+    /// <summary>The number of deletes above which they are written in bulk, and as a range if they are neighbors.</summary>
     public int SingleDeletesMax { get; init; } = 1_000;
 
+    /// <summary>The number of lookups after which a cursor tries to follow the keys. Scattered keys waste its seek.</summary>
+    public int LookupsPerSeek { get; init; } = 128;
+
     /// <summary>
-    /// The number of changes in a revision after which a compaction follows their tombstones with a cursor. A revision with more changes
-    /// than a transaction usually has is a range delete or a revocation.
+    /// The memory for the garbage that a compaction marks at a time. It holds a million large values. Each further pass can make the
+    /// store rewrite their files.
     /// </summary>
-    public int TombstoneLookupsMax { get; init; } = 128;
+    public int GarbageBytes { get; init; } = 12 * 1024 * 1024;
+
+    /// <summary>The number of tombstones or revisions that one step of a compaction deletes as a range.</summary>
+    public int SweepRunLength { get; init; } = 4_096;
 
     /// <summary>A step of a compaction ends once it has read this many bytes of changes. Other writes wait for it.</summary>
     public int CompactionStepBytes { get; init; } = 4 * 1024 * 1024;

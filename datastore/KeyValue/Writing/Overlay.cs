@@ -49,6 +49,12 @@ internal sealed class Overlay : IStateReader
 
     public bool IsEmpty => _writes.Count == 0;
 
+    /// <summary>Whether <see cref="DeleteRange"/> may be used. No released member may meet a range deletion.</summary>
+    public bool WritesRanges { get; set; }
+
+    /// <summary>The range deletions. They are applied before all other writes.</summary>
+    public List<OrderedWrite> Ranges { get; } = [];
+
     /// <summary>How much this transaction changes the total <see cref="Layout.RecordSize"/> of the keys and their history.</summary>
     public long LiveGrowth { get; set; }
 
@@ -87,6 +93,7 @@ internal sealed class Overlay : IStateReader
             (_writes, _indices) = (new(), new(BytesComparer.Instance));
 
         _runs.Clear();
+        Ranges.Clear();
         (_committed, _sorted, LoadedValueBytes, _isDeferring, _deferred) = (committed, 0, 0, false, default);
     }
 
@@ -108,6 +115,12 @@ internal sealed class Overlay : IStateReader
     }
 
     public void Delete(ReadOnlyMemory<byte> key) => Add(new(OrderedWriteKind.Delete, key, default));
+
+    /// <summary>
+    /// Deletes a range of the committed state. Reads do not notice that, so a transaction that continues must also delete each key. Those
+    /// deletions do not reach the store.
+    /// </summary>
+    public void DeleteRange(byte[] first, byte[] end) => Ranges.Add(new(OrderedWriteKind.DeleteRange, first, end));
 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {

@@ -51,9 +51,22 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
     /// <summary>Deletes distinct keys. Skips those that do not exist.</summary>
     public void Delete(IEnumerable<byte[]> keys)
     {
-        var changes = new List<Memory<byte>>();
-        foreach (var key in keys)
-            AddIfExists(changes, key);
+        var (changes, runStart) = (new List<Memory<byte>>(), 0);
+        using (var versions = new NeighborLookup(overlay, KeyLayout.Current))
+        {
+            foreach (var key in keys)
+            {
+                var version = versions.Find(key);
+                if (!versions.IsNeighbor || !StoredVersion.Exists(version))
+                    runStart = EndRun(changes, runStart);
+                if (!StoredVersion.Exists(version))
+                    continue;
+                changes.Add(CreateChange(key, version));
+                versions.Follow(key);
+            }
+        }
+
+        EndRun(changes, runStart);
         WriteTombstones(changes);
     }
 
@@ -85,10 +98,17 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         return deleted;
     }
 
-    private void AddIfExists(List<Memory<byte>> changes, ReadOnlySpan<byte> key)
+    /// <summary>Ends a run of neighboring keys that are about to be deleted. Returns the start of the next run.</summary>
+    private int EndRun(List<Memory<byte>> changes, int start)
     {
-        if (PairLookup.TryGetIn(overlay, KeyLayout.Current, key, out var version) && StoredVersion.Exists(version.Span))
-            changes.Add(CreateChange(key, version.Span));
+        if (overlay.WritesRanges && changes.Count - start > overlay.Sizes.SingleDeletesMax)
+        {
+            overlay.DeleteRange(
+                KeyLayout.CurrentKey(new StoredChange(changes[start].Span).Key),
+                KeyLayout.After(KeyLayout.Current, new StoredChange(changes[^1].Span).Key));
+        }
+
+        return changes.Count;
     }
 
     /// <summary>Replaces the version in a history record with a tombstone. Returns the deleted key-value pair.</summary>
@@ -125,19 +145,24 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         var changes = new List<Memory<byte>>();
         if (range.IsSingleKey)
         {
-            AddIfExists(changes, range.First);
+            if (PairLookup.TryGetIn(overlay, KeyLayout.Current, range.First, out var version) && StoredVersion.Exists(version.Span))
+                changes.Add(CreateChange(range.First, version.Span));
             return changes;
         }
 
         if (range.IsEmpty)
             return changes;
         using var scan = new KeyspaceScan(overlay, range, KeyLayout.Current);
+        var runStart = 0;
         while (scan.MoveNext())
         {
             if (StoredVersion.Exists(scan.Version))
                 changes.Add(CreateChange(key: default, scan.Version));
+            else
+                runStart = EndRun(changes, runStart); // a tombstone of format 4 must remain
         }
 
+        EndRun(changes, runStart);
         return changes;
     }
 

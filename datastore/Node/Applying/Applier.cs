@@ -41,7 +41,11 @@ internal sealed class Applier
     }
 
     /// <summary>The last applied entry and the configuration as of that entry.</summary>
-    public AppliedRecord Record { get; private set; }
+    public AppliedRecord Record
+    {
+        get;
+        private set => (field, _store.WritesRanges) = (value, value.ClusterVersion >= ClusterVersion.RangeDeletions);
+    }
 
     /// <summary>Reloads the state after a snapshot has replaced the store's contents.</summary>
     public void Reload()

@@ -6,8 +6,9 @@ using Raft.Serving;
 namespace Raft.Node.Applying;
 
 /// <summary>
-/// Removes compacted revisions from the store (etcd's <c>Compact</c>). It works in short steps with pauses between them, so that writes are
-/// not blocked. To keep up with any rate of writes, each of them also adds to a debt, which is paid without a pause.
+/// Removes compacted revisions from the store (etcd's <c>Compact</c>). Another thread marks their garbage. The event loop then sweeps it in
+/// short steps with pauses between them, so that writes are not blocked. To keep up with any rate of writes, each of them also adds to a
+/// debt, which is paid without a pause.
 /// </summary>
 internal sealed class HistoryCompaction(
     NodeOptions options, NodePorts ports, ConcurrentStore store, Inbox inbox, ApplyQueue queue, StoreHalt halt)
@@ -21,8 +22,11 @@ internal sealed class HistoryCompaction(
     /// <summary>The time after which any step ends, so that heartbeats continue. It is twice the time for applying entries.</summary>
     private const int StepMsMax = 2 * ApplyQueue.IterationMs;
 
-    /// <summary>The changes to remove for each new one: itself, the later deletion of its key, and one of the backlog.</summary>
-    private const int DebtPerChange = 3;
+    /// <summary>The records to remove for each new change: two each for itself, the later deletion of its key, and the backlog.</summary>
+    private const int DebtPerChange = 6;
+
+    /// <summary>The size of the swept records that is worth a flush and a merge. Less can wait for the next one.</summary>
+    private const long ReclaimBytes = 8 << 20;
 
     private readonly List<(long Revision, PendingCall<bool> Call)> _waiters = [];
     private volatile bool _isRunning;
@@ -31,6 +35,7 @@ internal sealed class HistoryCompaction(
     private long _countedChanges;
     private long _debt;
     private long _stepMs;
+    private long _sweptBytes;
 
     /// <summary>Whether compacted revisions remain to be removed. Safe to read from any thread.</summary>
     public bool IsRunning => _isRunning;
@@ -43,7 +48,7 @@ internal sealed class HistoryCompaction(
         return inbox.CallAsync<bool>(call => _waiters.Add((revision, call)));
     }
 
-    /// <summary>Removes the next batch of compacted revisions. Behind background work, the step is next, so it cannot starve.</summary>
+    /// <summary>Marks garbage, or sweeps some of it. Behind background work, the step is next, so it cannot starve.</summary>
     public void RunStep()
     {
         if (_isStepPending)
@@ -63,6 +68,10 @@ internal sealed class HistoryCompaction(
             (_countedChanges, _debt) = (store.Changes, 0);
             CompleteStep(isWritten: false);
         }
+        else if (store.NeedsMarking && !halt.IsHalted)
+        {
+            Mark();
+        }
         else if (!_isPausing || Debt >= options.CompactionBatchSize)
         {
             queue.Write(RemoveBatch, CompleteStep);
@@ -73,6 +82,36 @@ internal sealed class HistoryCompaction(
         }
     }
 
+    private void Mark()
+    {
+        _isRunning = true;
+        var (mark, earlierChanges) = (store.BeginMarking(), store.Changes);
+        ports.RunScan(pause =>
+        {
+            Exception? failure = null;
+            try
+            {
+                var marked = 0L;
+                mark(() =>
+                {
+                    if (++marked > DebtPerChange * (store.Changes - earlierChanges))
+                        pause();
+                });
+            }
+            catch (Exception error) when (error is not OperationCanceledException)
+            {
+                failure = error;
+            }
+
+            inbox.Post(() =>
+            {
+                _isStepPending = false;
+                if (failure is not null)
+                    halt.Handle(failure);
+            });
+        });
+    }
+
     private void CompleteStep(bool isWritten)
     {
         _isStepPending = false;
@@ -81,6 +120,16 @@ internal sealed class HistoryCompaction(
         {
             _isPausing = true;
             ports.PauseCompaction(TimeSpan.FromMilliseconds(_stepMs), () => inbox.Post(() => _isPausing = false));
+        }
+
+        if (isWritten && _sweptBytes >= ReclaimBytes && (store.NeedsMarking || !store.HasCompactionWork))
+        {
+            _sweptBytes = 0;
+            inbox.PostWhenCompleted(ports.State.ReclaimAsync(), error =>
+            {
+                if (error is not null)
+                    halt.Handle(error);
+            });
         }
 
         for (var i = _waiters.Count - 1; i >= 0; i--)
@@ -99,23 +148,21 @@ internal sealed class HistoryCompaction(
 
     private void RemoveBatch()
     {
-        var (started, debt, removed) = (Now, Debt, 0L);
+        var (started, debt) = (Now, Debt);
 
-        // Start the timer after the first change, so that a slow seek does not reduce every step to one change.
+        // Start the timer after the first record, so that a slow seek does not reduce every step to one record.
         long? first = null;
-        var transaction = store.Begin();
-        transaction.CompactStep(int.MaxValue, ShouldStop);
-        store.Commit(transaction);
-        _stepMs = Math.Max(0, Now - started);
+        var step = store.CompactStep(ShouldStop);
+        (_stepMs, _sweptBytes) = (Math.Max(0, Now - started), _sweptBytes + step.Bytes);
 
         // A large delete must not cause a long series of long steps. The puts of its keys have paid for it.
-        (_countedChanges, _debt) = (store.Changes, Math.Clamp(debt - removed, 0, options.CompactionBatchSize));
+        (_countedChanges, _debt) = (store.Changes, Math.Clamp(debt - step.Records, 0, options.CompactionBatchSize));
 
-        bool ShouldStop() => ++removed >= Math.Max(debt, options.CompactionBatchSize)
+        bool ShouldStop(long removed) => removed >= Math.Max(debt, options.CompactionBatchSize)
             || Now - (first ??= Now) >= (removed < debt ? StepMsMax : StepMs);
     }
 
-    /// <summary>The number of changes that the next step must remove.</summary>
+    /// <summary>The number of records that the next step must remove.</summary>
     private long Debt => _debt + (DebtPerChange * (store.Changes - _countedChanges));
 
     private long Now => options.UnixTimeMs?.Invoke() ?? 0;

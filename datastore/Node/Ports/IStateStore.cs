@@ -16,6 +16,9 @@ public interface IStateStore : IOrderedStore
     /// <summary>Makes all previous writes durable. Further writes can continue in the meantime.</summary>
     Task FlushAsync();
 
+    /// <summary>Starts the merges that return the disk space of a compacted history. A few range deletions would not cause them.</summary>
+    Task ReclaimAsync() => FlushAsync();
+
     /// <summary>
     /// Creates a consistent copy of the store. It takes little time, because the files are hard links, or else are copied in the
     /// background. Disposing the copy deletes it.
@@ -32,6 +35,9 @@ public interface IStateStore : IOrderedStore
 
     /// <summary>Whether the store compresses large values. Once it contains compressed ones, it does so for good.</summary>
     bool Compresses => false;
+
+    /// <summary>Whether the store's files may contain range deletions.</summary>
+    bool HasRangeDeletions => false;
 
     /// <summary>The size of the store and of its live data, in uncompressed bytes (<c>dbSize</c> and <c>dbSizeInUse</c> in etcd).</summary>
     (long Total, long InUse) SizeBytes { get; }

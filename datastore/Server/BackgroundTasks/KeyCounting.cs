@@ -34,11 +34,7 @@ internal static class KeyCounting
 
             if (store.Live is { Bytes: null } live)
             {
-                await job.RunAsync(() =>
-                {
-                    live.Scan(job.Yield);
-                    return live.Bytes;
-                });
+                await job.RunAsync(() => live.Scan(job.Yield));
             }
         }
         while (await timer.WaitForNextTickAsync(stop));

@@ -3,13 +3,15 @@
 using Grpc.Core;
 using Raft.Protocol;
 using Raft.Server.Accounting;
+using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Calls;
 
-/// <summary>Enters each completed client call into the <see cref="LoadTable"/>, and if it was slow, into the log.</summary>
-internal sealed class CallAccounting(LoadTable load, ServerOptions options, TimeProvider time, ILogger<CallAccounting> logger)
+/// <summary>Enters each completed call into the <see cref="LoadTable"/> and the clients' delay, and a slow one into the log.</summary>
+internal sealed class CallAccounting(
+    LoadTable load, MemberHost host, ServerOptions options, TimeProvider time, ILogger<CallAccounting> logger)
 {
     private const int LoggedKeyBytesMax = 256;
 
@@ -29,6 +31,11 @@ internal sealed class CallAccounting(LoadTable load, ServerOptions options, Time
 
         var (queued, consensus) = (call.Phases[CallPhase.Queued].Time, call.Phases[CallPhase.Consensus].Time);
         var reading = call.Phases[CallPhase.Reading].Time;
+        if (isTimed && type == MethodType.Unary && queued + consensus + reading is { Ticks: > 0 } delay)
+        {
+            host.Running?.Pace.Delay.Add(delay);
+        }
+
         if (isTimed && type == MethodType.Unary
             && (Exceeds(duration, options.SlowRequest) || Exceeds(consensus + reading, options.SlowApply)) && TakeLogTurn() is { } omitted)
         {

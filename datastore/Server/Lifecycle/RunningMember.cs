@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Threading.Channels;
 using Raft.Consensus;
 using Raft.Node;
 using Raft.Protocol.V1;
@@ -30,6 +31,7 @@ internal sealed class RunningMember : IAsyncDisposable
     private readonly BackgroundTaskRunner _tasks;
     private readonly SpaceKeeper _space;
     private readonly SpaceWait _spaceWait;
+    private readonly Channel<Action<Action>> _scans = Channel.CreateUnbounded<Action<Action>>();
 
     private RunningMember(
         MemberIdentity identity, WriteAheadLog log, RocksStore store, PeerTransport transport, NodeLoop loop, Node.Node node,
@@ -38,7 +40,9 @@ internal sealed class RunningMember : IAsyncDisposable
         (Identity, _log, Store, _transport, _loop, Node) = (identity, log, store, transport, loop, node);
         _logger = loggers.CreateLogger<RunningMember>();
         _watchLoop = new WatchLoop(node.Watches);
-        Pace = new StorePace(() => (Requests, !node.IsLightlyLoaded), Environment.ProcessorCount, time);
+        var processors = Environment.ProcessorCount;
+        Pace = new StorePace(() => node.HasQueue || ThreadPool.PendingWorkItemCount > processors, processors, time);
+        log.Synced = Pace.Delay.Add;
         Hashing = new StateHashing(node, store.Damage, Pace);
         _tasks = new BackgroundTaskRunner(time, _logger);
         _spaceWait = spaceWait;
@@ -138,6 +142,7 @@ internal sealed class RunningMember : IAsyncDisposable
             SpareLog = log,
             LeaseRevoked = audit.AddRevocation,
             Warn = loggers.CreateLogger<RunningMember>().NodeWarning,
+            RunScan = scan => member!._scans.Writer.TryWrite(scan),
             PauseCompaction = (work, resume) => member!.Pace.Resume(work, resume),
             SpareLogLost = error => loggers.CreateLogger<RunningMember>().SpareLogLost(error.Message),
             IsDamage = error => DataDamage.IsReportedBy(error)
@@ -302,6 +307,14 @@ internal sealed class RunningMember : IAsyncDisposable
         var logEnd = Node.Status.Consensus.Last.Index;
         _tasks.Start(
             "Counting the keys", stop => KeyCounting.RunAsync(Node.Store, Pace, () => Node.Status.Consensus.Applied < logEnd, time, stop));
+        _tasks.Start("Marking compacted revisions", async stop =>
+        {
+            var job = Pace.Begin(patience: TimeSpan.MaxValue, stop);
+            await foreach (var scan in _scans.Reader.ReadAllAsync(stop))
+            {
+                await job.RunAsync(() => scan(job.Yield));
+            }
+        });
         _tasks.Start(
             "Automatic compaction",
             stop => AutoCompaction.RunAsync(options.AutoCompaction, new NodeCompactionTarget(Node, directory), time, _logger, stop));

@@ -2,9 +2,13 @@
 
 namespace Raft.Server.Pacing;
 
+/// <summary>The CPU time of a slice of work, and its duration.</summary>
+internal readonly record struct WorkSlice(TimeSpan Cpu, TimeSpan Elapsed);
+
 /// <summary>Work on the whole store that keeps to the <see cref="StorePace"/>. Not thread-safe.</summary>
 /// <param name="pay">Returns the pause after a slice of work.</param>
-internal sealed class StoreJob(Func<TimeSpan, TimeSpan> pay, TimeSpan patience, TimeProvider time, CancellationToken cancellation)
+internal sealed class StoreJob(
+    Func<WorkSlice, TimeSpan> pay, Func<TimeSpan> readThreadClock, TimeSpan patience, TimeProvider time, CancellationToken cancellation)
 {
     /// <summary>The rate at which sent files count as work. It includes the receiver, which may run on the same machine.</summary>
     private const double SentBytesPerSecond = 80 << 20;
@@ -12,7 +16,7 @@ internal sealed class StoreJob(Func<TimeSpan, TimeSpan> pay, TimeSpan patience, 
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(5);
 
     private readonly long _started = time.GetTimestamp();
-    private TimeSpan _sliceStart;
+    private (TimeSpan Age, TimeSpan Cpu) _sliceStart;
     private TimeSpan _resumeAt;
     private long _unpaidBytes;
 
@@ -27,23 +31,30 @@ internal sealed class StoreJob(Func<TimeSpan, TimeSpan> pay, TimeSpan patience, 
         return await Task.Factory.StartNew(
             () =>
             {
-                _sliceStart = Age;
+                _sliceStart = (Age, readThreadClock());
                 var result = work();
-                Pay(Age - _sliceStart);
+                EndSlice();
                 return result;
             },
             cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
+    /// <inheritdoc cref="RunAsync{T}"/>
+    public Task RunAsync(Action work) => RunAsync(() =>
+    {
+        work();
+        return true;
+    });
+
     /// <summary>Blocks for the pause that is due at the end of a slice. It is cheap enough to be called for each record.</summary>
     /// <exception cref="OperationCanceledException">The job has been canceled.</exception>
     public void Yield()
     {
-        if (Age - _sliceStart is var work && work >= Slice)
+        if (Age - _sliceStart.Age >= Slice)
         {
-            Pay(work);
+            EndSlice();
             cancellation.WaitHandle.WaitOne(Pause);
-            _sliceStart = Age;
+            _sliceStart = (Age, readThreadClock());
         }
 
         cancellation.ThrowIfCancellationRequested();
@@ -54,12 +65,14 @@ internal sealed class StoreJob(Func<TimeSpan, TimeSpan> pay, TimeSpan patience, 
         _unpaidBytes += bytes;
         if (TimeSpan.FromSeconds(_unpaidBytes / SentBytesPerSecond) is var work && work >= Slice)
         {
-            Pay(work);
+            Pay(new(work, work));
             _unpaidBytes = 0;
         }
 
         return Task.Delay(Pause, time, cancellation);
     }
 
-    private void Pay(TimeSpan work) => _resumeAt = Age < patience ? Age + pay(work) : TimeSpan.Zero;
+    private void EndSlice() => Pay(new(readThreadClock() - _sliceStart.Cpu, Age - _sliceStart.Age));
+
+    private void Pay(WorkSlice slice) => _resumeAt = Age < patience ? Age + pay(slice) : TimeSpan.Zero;
 }

@@ -14,11 +14,6 @@ internal sealed class SnapshotExports(TimeProvider time) : IDisposable
 {
     private const int ExportsMax = 2;
 
-    /// <summary>
-    /// The number of chunks to read at a time. Reading is only one such batch ahead of sending, so a slow client occupies no thread.
-    /// </summary>
-    private const int ChunksPerRead = 64;
-
     /// <summary>How long a client may stop reading. A stalled call holds a slot and prevents obsolete data from being deleted.</summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(5);
 
@@ -38,7 +33,9 @@ internal sealed class SnapshotExports(TimeProvider time) : IDisposable
         try
         {
             using var view = store.OpenView();
-            using var batches = EtcdSnapshotExport.ReadChunks(view, job.Yield).Chunk(ChunksPerRead).GetEnumerator();
+
+            // Reading is only one batch ahead of sending, so a slow client occupies no thread.
+            using var batches = EtcdSnapshotExport.ReadBatches(view, job.Yield).GetEnumerator();
             for (var hasBatch = await job.RunAsync(batches.MoveNext); hasBatch;)
             {
                 var batch = batches.Current;
@@ -52,7 +49,7 @@ internal sealed class SnapshotExports(TimeProvider time) : IDisposable
             _slots.Release();
         }
 
-        async Task SendBatchAsync(SnapshotResponse[] batch, long revision)
+        async Task SendBatchAsync(List<SnapshotResponse> batch, long revision)
         {
             foreach (var chunk in batch)
             {

@@ -61,7 +61,8 @@ internal static class SpacePolicy
         var fit = new StoreFit(
             FileBytes: isTight ? Math.Max(256 << 10, reserve / 16) : null,
             MergeBytes: facts.IsRewriting && facts.InUseBytes * 5 / 4 < volume.MergeBytes ? long.MaxValue : volume.MergeBytes,
-            MayRunOut: volume.FreeBytes < facts.UnflushedBytes + (reserve / 2));
+            MayRunOut: volume.FreeBytes < facts.UnflushedBytes + (reserve / 2),
+            SpreadsDeletions: volume.FreeBytes >= 2 * needed);
 
         // Garbage raises no alarm while a rewrite can remove it. Otherwise, revoking one large lease could stop all puts.
         var garbage = facts.LastRewrite is { HasFailed: true } ? 0 : GetGarbageMax(facts);

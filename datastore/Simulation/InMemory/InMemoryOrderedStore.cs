@@ -45,6 +45,15 @@ public sealed class InMemoryOrderedStore : IOrderedStore
         foreach (var write in batch.Writes)
         {
             var entry = new Entry(write.Key.ToArray(), write.Value.ToArray());
+            if (write.Kind == OrderedWriteKind.DeleteRange)
+            {
+                var found = entries.IndexOf(entry);
+                var next = found >= 0 ? found : ~found;
+                while (next < entries.Count && write.Value.Span.SequenceCompareTo(entries[next].Key) > 0)
+                    entries.Remove(entries[next]);
+                continue;
+            }
+
             entries.Remove(entry);
             if (write.Kind == OrderedWriteKind.Put)
                 entries.Add(entry);

@@ -159,7 +159,9 @@ internal sealed record RunSettings
             {
                 BatchBytes = Shrink(StoreSizes.BatchBytes, 1, 2_000),
                 SingleDeletesMax = Shrink(StoreSizes.SingleDeletesMax, 0, 2),
-                TombstoneLookupsMax = Shrink(StoreSizes.TombstoneLookupsMax, 0, 2),
+                LookupsPerSeek = Shrink(StoreSizes.LookupsPerSeek, 0, 2),
+                GarbageBytes = Shrink(StoreSizes.GarbageBytes, 1, 500),
+                SweepRunLength = Shrink(StoreSizes.SweepRunLength, 1, 5),
                 CompactionStepBytes = Shrink(StoreSizes.CompactionStepBytes, 1, 100),
                 ConversionStepBytes = Shrink(StoreSizes.ConversionStepBytes, 1, 1_000),
                 ScannedKeysMax = Shrink(StoreSizes.ScannedKeysMax, 0, 2),

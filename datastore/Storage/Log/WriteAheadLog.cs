@@ -65,6 +65,9 @@ public sealed class WriteAheadLog : IWriteAheadLog, ISpareLog, IDisposable
         _writer.Start();
     }
 
+    /// <summary>Receives the duration of each batch of writes. Set it before the first write.</summary>
+    public Action<TimeSpan>? Synced { get; set; }
+
     public LogIndex Oldest => _log.Spare.Oldest;
 
     public IReadOnlyList<SpareSegment> Segments => _log.Spare.Segments;
@@ -351,6 +354,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, ISpareLog, IDisposable
         var duration = Stopwatch.GetTimestamp() - started;
         Volatile.Write(ref _lastWriteTicks, duration);
         StorageMetrics.LogSyncSeconds.Record(Stopwatch.GetElapsedTime(0, duration).TotalSeconds / syncs);
+        Synced?.Invoke(Stopwatch.GetElapsedTime(0, duration));
         StorageMetrics.LogSyncs.Add(syncs);
         StorageMetrics.LogWrites.Add(writes.Count);
     }

@@ -37,6 +37,8 @@ internal sealed class RocksSettings : IDisposable
         "compression=kNoCompression",
         // Without this filter, each lookup of an absent key would search the write buffer.
         "memtable_prefix_bloom_size_ratio=0.01;memtable_whole_key_filtering=true",
+        // The first read after a range deletion sorts all others in the write buffer, so their number starts a flush.
+        "memtable_max_range_deletions=500",
     ];
 
     private static readonly string[] KeyTables =
@@ -75,7 +77,7 @@ internal sealed class RocksSettings : IDisposable
             // Small levels and merges limit the space of deleted values, and the space that a merge needs.
             $"{Stalls};write_buffer_size={options.WriteBufferBytes / 2};level0_file_num_compaction_trigger=4;"
             + "max_bytes_for_level_base=67108864;target_file_size_base=33554432;max_compaction_bytes=268435456");
-        Budget = new(Keys);
+        Files = new(Keys);
         SetCache(Keys, options.BlockCacheBytes);
         Configure(
             Keys,
@@ -108,7 +110,7 @@ internal sealed class RocksSettings : IDisposable
     /// <summary>The options of the column family of large values.</summary>
     public nint Values { get; } = NativeRocks.CreateOptions();
 
-    public MergeBudget Budget { get; }
+    public FileManager Files { get; }
 
     /// <summary>
     /// Whether a list can find a value's block in the cache again: if it holds further values, or if the whole range fits. Otherwise,
@@ -143,7 +145,7 @@ internal sealed class RocksSettings : IDisposable
     {
         NativeRocks.DestroyOptions(Keys);
         NativeRocks.DestroyOptions(Values);
-        Budget.Dispose();
+        Files.Dispose();
     }
 
     private static void SetCache(nint options, long bytes)

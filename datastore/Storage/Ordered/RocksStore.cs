@@ -45,6 +45,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private volatile bool _mayStall;
     private volatile bool _mayRunOut;
     private volatile bool _compresses;
+    private bool _hasWrittenRanges;
 
     private RocksStore(
         string path, string staging, StoreOptions options, RocksSettings settings, Generation current, ulong number, StoreDamage damage)
@@ -60,6 +61,8 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     public long DiskBytes => Size.Disk;
 
     public bool Compresses => _compresses || Volatile.Read(ref _current).WasCompressed;
+
+    public bool HasRangeDeletions => _hasWrittenRanges || _current.Database.HasRangeDeletions;
 
     public bool MayStall
     {
@@ -157,7 +160,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
 
         var settings = new RocksSettings(options);
-        settings.Budget.Set(options.SpaceWait is null ? long.MaxValue : 0);
+        settings.Files.LimitMerges(options.SpaceWait is null ? long.MaxValue : 0);
         var damage = new StoreDamage(path);
         var current = Generation.Open(Path.Combine(path, name), settings, damage, create: isNew);
         current.Database.SpaceWait = options.SpaceWait;
@@ -250,6 +253,14 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     public Task FlushAsync() => RunInBackground(generation => _options.SpaceWait.Run(generation, Flush));
 
+    /// <remarks>RocksDB merges the files of large values by itself, because it weighs each deletion by the size that it frees.</remarks>
+    public Task ReclaimAsync() => RunInBackground(generation =>
+    {
+        _options.SpaceWait.Run(generation, Flush);
+        generation.Database.SuggestMerge(
+            generation.Database.DefaultFamily, [IOrderedStore.HistoryKeyspace], [IOrderedStore.HistoryKeyspace + 1]);
+    });
+
     /// <summary>Rewrites the store to reclaim the disk space of deleted data. Reads and writes continue in the meantime.</summary>
     /// <returns>False if a view outlasted <see cref="StoreOptions.OldViewTimeout"/> and may have retained deleted data.</returns>
     /// <exception cref="StoreException">The disk is full or has failed.</exception>
@@ -271,7 +282,8 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         {
             _mayRunOut = fit.MayRunOut;
             generation.Shape(_settings, fit.FileBytes, _compresses || generation.WasCompressed);
-            _settings.Budget.Set(fit.MergeBytes);
+            _settings.Files.LimitMerges(fit.MergeBytes);
+            _settings.Files.SpreadDeletions(fit.SpreadsDeletions);
         }
         finally
         {
@@ -434,9 +446,14 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         {
             _batch.Put(family, key, value);
         }
-        else
+        else if (kind == OrderedWriteKind.Delete)
         {
             _batch.Delete(family, key);
+        }
+        else
+        {
+            _batch.DeleteRange(family, key, value);
+            _hasWrittenRanges = true;
         }
     }
 

@@ -38,7 +38,7 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_set_options_cf", StringMarshalling = StringMarshalling.Utf8)]
     internal static partial void SetOptions(nint database, nint family, int count, string[] names, string[] values, ref nint error);
 
-    // The file manager, which limits the disk space of merges
+    // The file manager, which limits the disk space of merges, and the rate of deletions
     [LibraryImport(Library, EntryPoint = "rocksdb_create_default_env")]
     internal static partial nint GetDefaultEnvironment();
 
@@ -59,6 +59,15 @@ internal static unsafe partial class NativeRocks
 
     [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_get_total_size")]
     internal static partial ulong GetManagedBytes(nint manager);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_set_delete_rate_bytes_per_second")]
+    internal static partial void SetDeletionRate(nint manager, long bytesPerSecond);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_set_max_trash_db_ratio")]
+    internal static partial void SetTrashShareMax(nint manager, double share);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_get_total_trash_size")]
+    internal static partial ulong GetTrashBytes(nint manager);
 
     // Table options
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_create")]
@@ -124,6 +133,10 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_compact_range_cf_opt")]
     internal static partial void CompactRange(
         nint database, nint family, nint options, byte* from, nuint fromBytes, byte* until, nuint untilBytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_suggest_compact_range_cf")]
+    internal static partial void SuggestCompaction(
+        nint database, nint family, byte* from, nuint fromBytes, byte* until, nuint untilBytes, ref nint error);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_disable_manual_compaction")]
     internal static partial void DisableManualCompaction(nint database);
@@ -212,6 +225,9 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_delete_cf")]
     [SuppressGCTransition]
     internal static partial void BatchDelete(nint batch, nint family, byte* key, nuint keyBytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_delete_range_cf")]
+    internal static partial void BatchDeleteRange(nint batch, nint family, byte* first, nuint firstBytes, byte* end, nuint endBytes);
 
     // Per-thread counters
     [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_create")]

@@ -61,6 +61,10 @@ internal sealed unsafe class RocksDatabase : IDisposable
         _families.Any(family => GetProperty("rocksdb.num-immutable-mem-table", family) >= 2)
         || GetProperty("rocksdb.actual-delayed-write-rate") > 0 || GetProperty("rocksdb.is-write-stopped") > 0;
 
+    /// <summary>Whether a file contains range deletions. It reads the properties of all files.</summary>
+    public bool HasRangeDeletions => _families.Any(family =>
+        GetText("rocksdb.aggregated-table-properties", family)?.Contains("# range deletions=0;", StringComparison.Ordinal) == false);
+
     /// <exception cref="RocksException">The files are damaged, locked or missing.</exception>
     public static RocksDatabase Open(string path, nint options, nint valueOptions, bool isReadOnly = false)
     {
@@ -143,6 +147,18 @@ internal sealed unsafe class RocksDatabase : IDisposable
 
         Interlocked.Decrement(ref _compactions);
         return GetProperty(Errors) == errors || !ListFiles(family, first, last).Overlaps(files);
+    }
+
+    /// <summary>Schedules the files of a range for a merge into the next level, and returns immediately.</summary>
+    public void SuggestMerge(nint family, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
+    {
+        var error = nint.Zero;
+        fixed (byte* from = first, until = last)
+        {
+            NativeRocks.SuggestCompaction(_handle, family, from, (nuint)first.Length, until, (nuint)last.Length, ref error);
+        }
+
+        RocksException.ThrowIf(error);
     }
 
     /// <summary>Changes options of a family.</summary>
@@ -252,8 +268,9 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <summary>
     /// Creates an iterator over the latest state or over a snapshot. The iterator remains valid after the snapshot has been released.
     /// </summary>
-    public nint OpenIterator(RocksSnapshot? snapshot, nint family) =>
-        NativeRocks.CreateIterator(_handle, snapshot?.Options ?? ReadOptions, family);
+    /// <remarks>Large values are scanned only by work on the whole store, which must not evict those of clients from the cache.</remarks>
+    public nint OpenIterator(RocksSnapshot? snapshot, nint family) => NativeRocks.CreateIterator(
+        _handle, (family == DefaultFamily ? snapshot?.Options : snapshot?.UncachedOptions) ?? ReadOptions, family);
 
     /// <summary>Creates an iterator with an upper bound. Destroy the iterator before disposing of the options.</summary>
     public nint OpenIterator(BoundedReadOptions options) => NativeRocks.CreateIterator(_handle, options.Handle, DefaultFamily);

@@ -25,5 +25,13 @@ internal sealed unsafe class WriteBatch : IDisposable
         }
     }
 
+    public void DeleteRange(nint family, ReadOnlySpan<byte> first, ReadOnlySpan<byte> end)
+    {
+        fixed (byte* from = first, until = end)
+        {
+            NativeRocks.BatchDeleteRange(Handle, family, from, (nuint)first.Length, until, (nuint)end.Length);
+        }
+    }
+
     public void Dispose() => NativeRocks.DestroyBatch(Handle);
 }

@@ -213,6 +213,7 @@ internal sealed class SimulatedMember : INetworkHost
             _ => _iteration.Schedule(),
             command => After(Random.Between(1, ExpensiveCommandMsMax), command), error => _failure = error)
         {
+            RunScan = scan => After(Random.Between(1, ExpensiveCommandMsMax), () => scan(static () => { })),
             SpareLog = LogOptions.KeepsSpare ? _cluster.Components.SpareLog(log) : null,
             SpareLogLost = error => SafetyChecker.Verify(
                 Disk.HasDamagedSpare, SafetyRule.DurableLog, $"member {Id} cannot read its intact spare log: {error.Message}", Id),

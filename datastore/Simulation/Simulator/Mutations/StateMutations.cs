@@ -39,8 +39,10 @@ internal static class StateMutations
         {
             if (write.Kind == OrderedWriteKind.Put)
                 batch.Put(write.Key, write.Value);
-            else
+            else if (write.Kind == OrderedWriteKind.Delete)
                 batch.Delete(write.Key);
+            else
+                batch.DeleteRange(write.Key, write.Value);
         }
 
         return batch;

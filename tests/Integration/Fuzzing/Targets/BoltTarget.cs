@@ -84,8 +84,8 @@ internal sealed class BoltTarget : IFuzzTarget
         var transaction = store.Begin();
         foreach (var command in commands)
             transaction.Apply(command);
-        transaction.CompactStep(int.MaxValue);
         store.Commit(transaction);
+        store.CompactStep(int.MaxValue);
     }
 
     private static KeyValueStore Import(byte[] file)

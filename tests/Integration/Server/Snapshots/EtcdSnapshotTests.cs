@@ -114,8 +114,8 @@ public sealed class EtcdSnapshotTests : IAsyncDisposable
     {
         var transaction = store.Begin();
         Assert.Null(transaction.Apply(command).Error);
-        transaction.CompactStep(maxChanges: 5);
         store.Commit(transaction);
+        store.CompactStep(5);
     }
 
     private async Task ContinueAsync(RandomHistory history, KeyValueStore store, int commands)

@@ -77,9 +77,7 @@ public sealed class CompactionTests
     {
         _store.Compact(7);
         var before = CountOf('H');
-        var transaction = _store.Store.Begin();
-        Assert.True(transaction.CompactStep(2));
-        _store.Store.Commit(transaction);
+        _store.Store.CompactStep(2);
         Assert.Equal(before - 2, CountOf('H'));
     }
 
@@ -87,14 +85,11 @@ public sealed class CompactionTests
     public void Compaction_continues_after_a_restart()
     {
         _store.Compact(7);
-        var transaction = _store.Store.Begin();
-        transaction.CompactStep(2);
-        _store.Store.Commit(transaction);
+        _store.Store.CompactStep(2);
 
         var reopened = new KeyValueStore(_store.Disk);
-        var rest = reopened.Begin();
-        Assert.False(rest.CompactStep(4));
-        reopened.Commit(rest);
+        reopened.CompactStep(4);
+        Assert.False(reopened.HasCompactionWork);
         Assert.Equal(1, CountOf('H'));
     }
 

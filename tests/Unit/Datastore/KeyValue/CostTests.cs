@@ -201,11 +201,7 @@ public sealed class CostTests
 
         var steps = 0;
         for (; store.Store.HasCompactionWork; steps++)
-        {
-            var transaction = store.Store.Begin();
-            transaction.CompactStep(1000);
-            store.Store.Commit(transaction);
-        }
+            store.Store.CompactStep(1000);
 
         Assert.Equal(5, steps);
     }

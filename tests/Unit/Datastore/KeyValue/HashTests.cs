@@ -84,8 +84,6 @@ public sealed class HashTests
         if (perMille == 0)
             return;
         store.Compact(Math.Max(1, store.Revision * perMille / 1000));
-        var transaction = store.Store.Begin();
-        transaction.CompactStep(steps);
-        store.Store.Commit(transaction);
+        store.Store.CompactStep(steps);
     }
 }

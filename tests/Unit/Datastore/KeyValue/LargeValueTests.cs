@@ -36,8 +36,8 @@ public sealed class LargeValueTests
                 {
                     transaction.UpgradeFormat(index < upgradeAt ? ClusterVersion.Initial : ClusterVersion.Latest);
                     transaction.ConvertStep(keysMax: 1);
-                    transaction.CompactStep(maxChanges: 1);
                 });
+                converted.Store.CompactStep(recordsMax: 1);
                 Assert.Equal(Describe(old), Describe(converted));
             }
 
@@ -139,12 +139,12 @@ public sealed class LargeValueTests
                     1 => Command(new CompactionRequest { Revision = transaction.Revision - random.Next(3) }),
                     _ => Command(put),
                 });
-                transaction.CompactStep(random.Next(1, 4));
                 while (step > 30 && transaction.ConvertStep(keysMax: 10) is not null)
                 {
                 }
 
                 store.Commit(transaction);
+                store.CompactStep(random.Next(1, 4));
                 if (step == 10)
                     store.Live.Scan(static () => { });
             }
@@ -161,10 +161,10 @@ public sealed class LargeValueTests
     {
         using var view = store.Store.OpenView();
         var versions = view.Versions(1 << 20, () => { }).Select(one => (one.Revision, one.Sub, Crc32C.Compute(one.Pair.Span)));
-        Assert.Equal(Lengths(isOutline: false), Lengths(isOutline: true));
+        var listed = view.Versions(1 << 10, () => { }).Select(one => (one.IsTombstone, one.Pair.Length)).ToList();
+        Assert.Equal(
+            new(listed.Count(one => !one.IsTombstone), listed.Count(one => one.IsTombstone), listed.Sum(one => one.Length)),
+            view.MeasureVersions(() => { }));
         return $"{view.HashState(_ => { })} {string.Join(' ', versions)}";
-
-        List<(long, int, int)> Lengths(bool isOutline) =>
-            [.. view.Versions(1 << 10, () => { }, isOutline).Select(one => (one.Revision, one.Sub, one.Pair.Length))];
     }
 }

@@ -117,9 +117,9 @@ public sealed class ModelTests
                 AssertSame(request, expected, actual);
             }
 
-            if (batching.StepSize > 0)
-                transaction.CompactStep(batching.StepSize);
             store.Store.Commit(transaction);
+            if (batching.StepSize > 0)
+                store.Store.CompactStep(batching.StepSize);
         }
     }
 

@@ -17,7 +17,9 @@ internal static class RandomSizes
         return new()
         {
             SingleDeletesMax = Shrink(usual.SingleDeletesMax, 0, 2),
-            TombstoneLookupsMax = Shrink(usual.TombstoneLookupsMax, 0, 2),
+            LookupsPerSeek = Shrink(usual.LookupsPerSeek, 0, 2),
+            GarbageBytes = Shrink(usual.GarbageBytes, 1, 500),
+            SweepRunLength = Shrink(usual.SweepRunLength, 1, 5),
             CompactionStepBytes = Shrink(usual.CompactionStepBytes, 1, 100),
             ConversionStepBytes = Shrink(usual.ConversionStepBytes, 1, 1_000),
             ScannedKeysMax = Shrink(usual.ScannedKeysMax, 0, 2),

@@ -45,7 +45,7 @@ public sealed class RevisionTimesTests
                 }
 
                 member.Commit(transaction => model.Log[applied..].ForEach(command => transaction.Apply(command)));
-                member.Commit(transaction => transaction.CompactStep(random.Next(1, 20)));
+                member.Store.CompactStep(random.Next(1, 20));
                 applied = model.Log.Count;
                 if (round % 10 != 0)
                     continue;
@@ -56,7 +56,7 @@ public sealed class RevisionTimesTests
 
             member.Apply(Start, new CompactionRequest { Revision = member.Store.Revision });
             while (member.Store.HasCompactionWork)
-                member.Commit(transaction => transaction.CompactStep(7));
+                member.Store.CompactStep(7);
             Assert.Equal(1, member.MomentCount);
         }
     }

@@ -15,7 +15,10 @@ internal sealed class TestStore
 {
     public TestStore(SessionLimits? limits = null, uint version = Protocol.ClusterVersion.Latest, StoreSizes? sizes = null)
     {
-        Store = new KeyValueStore(Disk, limits ?? SessionLimits.Default, sizes: sizes);
+        Store = new KeyValueStore(Disk, limits ?? SessionLimits.Default, sizes: sizes)
+        {
+            WritesRanges = version >= Protocol.ClusterVersion.RangeDeletions,
+        };
         Commit(transaction => transaction.UpgradeFormat(version));
     }
 
@@ -94,10 +97,10 @@ internal sealed class TestStore
     }
 
     /// <summary>Deletes all compacted versions from disk, in steps of the given size.</summary>
-    public void DeleteCompacted(int maxChanges = 1000)
+    public void DeleteCompacted(int recordsMax = 1000)
     {
         while (Store.HasCompactionWork)
-            Commit(transaction => transaction.CompactStep(maxChanges));
+            Store.CompactStep(recordsMax);
     }
 
     public HashKVResponse Hash(long revision = 0)

@@ -118,8 +118,8 @@ public sealed class KeySummariesTests : IDisposable
                     transaction.Apply(Command(request));
                 transaction.UpgradeFormat(step >= upgradeStep ? Protocol.ClusterVersion.Latest : Protocol.ClusterVersion.Initial);
                 transaction.ConvertStep(400);
-                transaction.CompactStep(500);
                 target.Commit(transaction);
+                target.CompactStep(500);
             }
         }
 

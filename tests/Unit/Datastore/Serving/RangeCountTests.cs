@@ -131,8 +131,8 @@ public sealed class RangeCountTests : IDisposable
         var transaction = _store.Begin();
         foreach (var command in commands)
             transaction.Apply(command);
-        transaction.CompactStep(int.MaxValue);
         _store.Commit(transaction);
+        _store.CompactStep(int.MaxValue);
     }
 
     private RangeResponse Read(RangeRequest request)

@@ -21,7 +21,7 @@ public sealed class StoreSizesTests
         Gen.Select(Steps, RandomSizes.Any).Seeded().Sample((steps, sizes) =>
         {
             var usual = new TestStore();
-            using var shrunk = new ConcurrentStore(new InMemoryOrderedStore(), sizes: sizes);
+            using var shrunk = new ConcurrentStore(new InMemoryOrderedStore(), sizes: sizes) { WritesRanges = true };
             foreach (var (write, range, upkeep) in steps)
             {
                 var request = write.At(usual.Revision);
@@ -40,8 +40,8 @@ public sealed class StoreSizesTests
         if (upkeep == 0)
             transaction.UpgradeFormat(Protocol.ClusterVersion.Latest);
         transaction.ConvertStep(keysMax: 100);
-        transaction.CompactStep(maxChanges: 100);
         store.Commit(transaction);
+        store.CompactStep(100);
         if (upkeep == 1)
             store.Reload();
         if (upkeep > 5)

@@ -42,11 +42,7 @@ internal sealed class WatchFixture : IDisposable
     {
         Do(new CompactionRequest { Revision = revision });
         while (_store.HasCompactionWork)
-        {
-            var transaction = _store.Begin();
-            transaction.CompactStep(1000);
-            _store.Commit(transaction);
-        }
+            _store.CompactStep(1000);
     }
 
     public void ResetForRestore(long revisionBump)

@@ -116,8 +116,8 @@ internal sealed class WatchRun : IDisposable
             return;
         var transaction = _store.Begin();
         transaction.Apply(new Command { Compact = new() { Revision = _random.NextInt64(1, _store.Revision + 1) } });
-        transaction.CompactStep(_random.Next(1, 100));
         _store.Commit(transaction);
+        _store.CompactStep(_random.Next(1, 100));
         _hub.Publish(transaction.Events, _store.Revision);
     }
 
