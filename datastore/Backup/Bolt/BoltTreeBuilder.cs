@@ -20,9 +20,12 @@ internal readonly record struct BoltSize(long Count, long Bytes, int KeyBytesMax
 internal sealed class BoltTreeBuilder(long firstId, Func<int, Memory<byte>> write)
 {
     /// <summary>
-    /// The size at which a node is complete. A large node wastes little of its last page, and bbolt splits it when it changes it.
+    /// The size at which a leaf is complete. A large one wastes little of its last page, and bbolt splits it when it changes it.
     /// </summary>
-    private const int NodeBytes = 64 << 10;
+    private const int LeafBytes = 64 << 10;
+
+    /// <summary>The size at which a branch is complete. With short keys, it fills one page.</summary>
+    private const int BranchBytes = BoltPage.Bytes - 64;
 
     /// <summary>Minimum number of elements per node. bbolt panics during a later deletion if a branch has only one child.</summary>
     private const int ElementsMin = 2;
@@ -33,13 +36,13 @@ internal sealed class BoltTreeBuilder(long firstId, Func<int, Memory<byte>> writ
     /// <summary>The first page after those that have been written.</summary>
     public long NextId { get; private set; } = firstId;
 
-    /// <summary>Returns the most pages that a tree can need, in whichever order its entries come. The excess is at most 1/16.</summary>
-    public static long GetPagesMax(BoltSize size)
+    /// <summary>Returns the most pages that a tree can need in any order of its entries. That is up to 7% above their size.</summary>
+    public static long GetPagesMax(BoltSize size, int height = 0)
     {
-        var nodes = Math.Clamp(size.Count / ElementsMin, 1, (size.Bytes / NodeBytes) + 1);
+        var nodes = Math.Clamp(size.Count / ElementsMin, 1, (size.Bytes / GetNodeBytes(height)) + 1);
         var pages = (size.Bytes + (nodes * (BoltPage.HeaderBytes + BoltPage.Bytes - 1))) / BoltPage.Bytes;
         var parents = size with { Count = nodes, Bytes = nodes * (BoltPage.ElementBytes + size.KeyBytesMax) };
-        return nodes == 1 ? pages : pages + GetPagesMax(parents);
+        return nodes == 1 ? pages : pages + GetPagesMax(parents, height + 1);
     }
 
     /// <summary>Copies an entry into the tree.</summary>
@@ -57,6 +60,8 @@ internal sealed class BoltTreeBuilder(long firstId, Func<int, Memory<byte>> writ
         }
     }
 
+    private static int GetNodeBytes(int height) => height == 0 ? LeafBytes : BranchBytes;
+
     private void Add(int height, BoltElement element)
     {
         if (height == _levels.Count)
@@ -68,7 +73,7 @@ internal sealed class BoltTreeBuilder(long firstId, Func<int, Memory<byte>> writ
 
         // Hold back some elements, so that the last node of the level has enough.
         var count = level.Slots.Count - ElementsMin;
-        if (count >= ElementsMin && level.Slots[count].Offset + (count * BoltPage.ElementBytes) >= NodeBytes)
+        if (count >= ElementsMin && level.Slots[count].Offset + (count * BoltPage.ElementBytes) >= GetNodeBytes(height))
             CompleteNode(height, count, isRoot: false);
     }
 

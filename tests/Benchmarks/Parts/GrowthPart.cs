@@ -23,7 +23,8 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
             await using var cluster = new MeasuredCluster(kind, plan.Data);
             await cluster.StartAsync();
             var record = With(keys).RecorderOf(kind.Name);
-            await new GrowthRound(cluster, keys, record, stop).RunAsync(group => only?.Contains(group) ?? true);
+            var window = TimeSpan.FromMilliseconds(With(keys).Of(ServerKind.Raft, GrowthRound.Window).Highest.Median ?? 0);
+            await new GrowthRound(cluster, keys, record, window, stop).RunAsync(group => only?.Contains(group) ?? true);
         }
 
         var text = $"""
@@ -34,6 +35,10 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
             Each size runs on a new cluster, with values of {GrowthRound.ValueBytes} B that are put in random order. Requests go to the
             leader. No count can be reused. Its time is the median of nine repetitions. A restart follows kill -9, and lasts until the
             first acknowledged write. A list of all pages has no result if it takes more than {GrowthRound.ListSecondsMax} s.
+
+            The window starts with the compaction. It ends when each member's store has less than a tenth of the data, or at most
+            {GrowthRound.DeletionSecondsMax} s after the compaction. etcd keeps its file, so its window is at least this server's longest
+            so far.
             """;
         return new([.. _large.Titles.SelectMany(GetTargets)], text, HasFailures: false)
         {
@@ -53,7 +58,9 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
         return title switch
         {
             GrowthRound.FirstPage or GrowthRound.Count or GrowthRound.FirstKey => [Ratio(0.1, plan.Keys), Grows(2)],
-            GrowthRound.Snapshot => [Ratio(2, _few), Ratio(2, plan.Keys), Grows(13)],
+            GrowthRound.Snapshot => [Ratio(2, _few), Ratio(0.8, plan.Keys), Grows(13)],
+            GrowthRound.Compact => [Ratio(0.5, plan.Keys), Grows(13)],
+            GrowthRound.Window => [],
             GrowthRound.Restart => [Ratio(1, _few), Ratio(1, plan.Keys)],
             GrowthRound.Revoke => [Ratio(1, _few), Ratio(1, plan.Keys)],
             GrowthRound.SlowestPut => [Ratio(3, plan.Keys)],

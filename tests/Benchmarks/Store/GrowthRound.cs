@@ -10,19 +10,24 @@ namespace Raft.Benchmarks.Store;
 
 /// <summary>Runs the operations on all keys of one cluster. The later ones destroy the data, so the order is fixed.</summary>
 /// <param name="record">Receives each title with its time in milliseconds.</param>
-internal sealed class GrowthRound(MeasuredCluster cluster, int keys, Action<string, double> record, CancellationToken stop)
+/// <param name="etcdWindow">The least time for which etcd's puts are observed. It keeps its file, so its work has no later end.</param>
+internal sealed class GrowthRound(
+    MeasuredCluster cluster, int keys, Action<string, double> record, TimeSpan etcdWindow, CancellationToken stop)
 {
     public const string FirstPage = "first page of 500 keys";
     public const string Count = "count";
     public const string FirstKey = "limit 1 in a transaction";
     public const string Restart = "restart of all members";
     public const string Snapshot = "snapshot";
-    public const string SlowestPut = "slowest other put during that compaction";
+    public const string Compact = "compact these deletions";
+    public const string Window = "window: until the files are deleted";
+    public const string SlowestPut = "slowest other put in that window";
     public const string Revoke = "revoke a lease with 10,000 further keys";
     public const string AllPages = "all pages of 500 keys";
     public const int ValueBytes = 1024;
 
     public const int ListSecondsMax = 45;
+    public const int DeletionSecondsMax = 60;
 
     private const string Prefix = "many/";
 
@@ -123,19 +128,32 @@ internal sealed class GrowthRound(MeasuredCluster cluster, int keys, Action<stri
         var (leader, slowest) = (await cluster.GetLeaderAsync(), TimeSpan.Zero);
         await cluster.PutAsync(leader, TimeSpan.FromMinutes(1));
         var request = new CompactionRequest { Revision = (await cluster.GetHeaderAsync()).Revision, Physical = true };
-        await MeasureAsync("compact these deletions", 1, async _ =>
+        var window = new Stopwatch();
+        await MeasureAsync(Compact, 1, async _ =>
         {
-            var compaction = client.Kv.CompactAsync(request, cancellationToken: stop).ResponseAsync;
-            while (await Task.WhenAny(compaction, Task.Delay(10, stop)) != compaction)
+            window.Start();
+            await PutUntilAsync(client.Kv.CompactAsync(request, cancellationToken: stop).ResponseAsync);
+        });
+        await PutUntilAsync(Task.Run(async () =>
+        {
+            var end = cluster.Kind.IsEtcd ? etcdWindow : window.Elapsed + TimeSpan.FromSeconds(DeletionSecondsMax);
+            while (window.Elapsed < end && (cluster.Kind.IsEtcd || cluster.StoreFileBytes > (long)keys * ValueBytes / 10))
+                await Task.Delay(200, stop);
+        }));
+        record(Window, window.Elapsed.TotalMilliseconds);
+        record(SlowestPut, slowest.TotalMilliseconds);
+
+        async Task PutUntilAsync(Task work)
+        {
+            while (await Task.WhenAny(work, Task.Delay(10, stop)) != work)
             {
                 var started = Stopwatch.GetTimestamp();
                 await cluster.PutAsync(leader, TimeSpan.FromMinutes(1));
                 slowest = TimeSpan.FromTicks(Math.Max(slowest.Ticks, Stopwatch.GetElapsedTime(started).Ticks));
             }
 
-            await compaction;
-        });
-        record(SlowestPut, slowest.TotalMilliseconds);
+            await work;
+        }
     }
 
     private async Task MeasureAsync(string title, int repetitions, Func<int, Task> run) =>

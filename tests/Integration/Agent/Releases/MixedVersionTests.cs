@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
+using Raft.Storage.Ordered;
 
 namespace Raft.Agent.Tests.Releases;
 
@@ -117,6 +118,41 @@ public sealed class MixedVersionTests
     }
 
     [Fact]
+    public async Task Old_and_new_members_keep_equal_hashes_through_sweeps_and_only_the_new_version_writes_ranges()
+    {
+        var (old, held) = (new Release(Release.Sixth).Server, ServerProgram.Raft.With("--hold-cluster-version"));
+        await using var cluster = await LocalCluster.StartAsync(old, size: 3);
+        await cluster.WaitForLatestVersionAsync();
+        var member = cluster.Members[0];
+        await RestartAsync(member, held);
+        await SweepUnderLoadAsync(cluster);
+        Assert.False(await HasRangeDeletionsAsync());
+
+        await RestartAsync(member, old);
+        await SweepUnderLoadAsync(cluster);
+
+        foreach (var next in cluster.Members)
+            await RestartAsync(next, ServerProgram.Raft);
+        await cluster.WaitForLatestVersionAsync();
+        await SweepUnderLoadAsync(cluster, compacts: false); // a merge could remove the ranges
+        Assert.True(await HasRangeDeletionsAsync());
+
+        async Task RestartAsync(LocalMember restarted, ServerProgram program)
+        {
+            await restarted.Process!.DisposeAsync();
+            await ReplaceAsync(cluster, restarted, program);
+            await cluster.WaitUntilReadyAsync();
+        }
+
+        async Task<bool> HasRangeDeletionsAsync()
+        {
+            await member.Process!.TerminateAsync();
+            using var files = RocksStore.Open(Path.Combine(member.DataDirectory, "store"), cluster.Folder, new());
+            return files.HasRangeDeletions;
+        }
+    }
+
+    [Fact]
     public async Task The_fourth_release_ignores_the_spare_log_and_catches_up_from_that_of_others()
     {
         var (old, current) = (new Release(Release.Fourth).Server, ServerProgram.Raft.With("--hold-cluster-version"));
@@ -143,6 +179,50 @@ public sealed class MixedVersionTests
 
             await AssertAllHaveAsync(cluster, await SampleData.DescribeAsync(cluster.GetChannel(cluster.Members[1])));
             Assert.DoesNotContain("Received a snapshot", member.Process.Output, StringComparison.Ordinal);
+        }
+    }
+
+    /// <summary>Deletes, revokes and compacts thousands of keys while a client recreates some. Compares hashes all the while.</summary>
+    private static async Task SweepUnderLoadAsync(LocalCluster cluster, bool compacts = true)
+    {
+        const int Keys = 3_000;
+        var channel = cluster.GetChannel(cluster.Members[0]);
+        var (kv, leases) = (new KV.KVClient(channel), new Lease.LeaseClient(channel));
+        var lease = (await leases.LeaseGrantAsync(new() { TTL = 600 })).ID;
+        foreach (var numbers in Enumerable.Range(0, 2 * Keys).Chunk(100))
+            await kv.TxnAsync(new() { Success = { numbers.Select(number => new RequestOp { RequestPut = Put(number, lease) }) } });
+
+        var bulk = Task.Run(async () =>
+        {
+            await kv.DeleteRangeAsync(new() { Key = Put(0).Key, RangeEnd = Put(Keys).Key });
+            await leases.LeaseRevokeAsync(new() { ID = lease });
+            if (compacts)
+                await kv.CompactAsync(new() { Revision = (await kv.PutAsync(Put(0))).Header.Revision, Physical = true });
+        });
+        for (var (random, remaining) = (new Random(1), 5); remaining > 0; remaining -= bulk.IsCompleted ? 1 : 0)
+        {
+            var revision = (await kv.PutAsync(Put(random.Next(2 * Keys)))).Header.Revision;
+            var hashes = await Task.WhenAll(cluster.Members.Select(member => TryHashAsync(cluster.GetChannel(member), revision)));
+            foreach (var comparable in hashes.OfType<HashKVResponse>().GroupBy(hash => hash.CompactRevision))
+                Assert.Single(comparable.DistinctBy(hash => hash.Hash));
+        }
+
+        await bulk;
+
+        static PutRequest Put(int number, long lease = 0) =>
+            new() { Key = ByteString.CopyFromUtf8($"bulk/{number:d5}"), Value = ByteString.CopyFrom(new byte[600]), Lease = lease };
+
+        static async Task<HashKVResponse?> TryHashAsync(ChannelBase member, long revision)
+        {
+            await new KV.KVClient(member).RangeAsync(new() { Key = Put(0).Key });
+            try
+            {
+                return await new Maintenance.MaintenanceClient(member).HashKVAsync(new() { Revision = revision });
+            }
+            catch (RpcException error) when (error.Status.Detail.EndsWith("has been compacted", StringComparison.Ordinal))
+            {
+                return null;
+            }
         }
     }
 

@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Server.Tests.Gateway;
+using Raft.Server.Tests.Snapshots;
 using static Raft.Server.Tests.Admission.BulkClient;
 
 namespace Raft.Server.Tests.Admission;
@@ -77,6 +78,36 @@ public sealed class SmallMemoryTests
         await using var cluster = await StartAsync(mebibytes: 96);
 
         Assert.Matches("has 96 MiB of memory .* at least 256 MiB", cluster.Members[0].Process!.RecentOutput);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Needs", "programs")]
+    public async Task Exports_many_small_keys_in_a_file_that_etcd_serves(bool isCompacted)
+    {
+        var keys = RandomCases.IsFullRun ? 5_000_000 : 30_000;
+        await using var cluster = await StartAsync(mebibytes: 256);
+        var channel = cluster.GetChannel(cluster.Members[0]);
+        var client = new BulkClient(channel);
+        var revision = await client.FillAsync("a/", keys, valueBytes: 20);
+        if (isCompacted)
+            await client.Kv.CompactAsync(new() { Revision = revision, Physical = true }, cancellationToken: Stop);
+
+        var path = Path.Combine(cluster.Folder, "snapshot.db");
+        await EtcdInstance.SaveAsync(channel, path);
+
+        await using var etcd = new EtcdInstance();
+        await etcd.RestoreAsync(path);
+        await etcd.StartAsync();
+        var copy = new BulkClient(etcd.Channel);
+        Assert.Equal(keys, await copy.CountAsync("a/"));
+        for (var number = 0; number < keys; number += keys / 10)
+        {
+            var page = new RangeRequest { Key = Bytes($"a/{number:d8}"), RangeEnd = Bytes($"a/{number + 3_000:d8}") };
+            var own = await client.Kv.RangeAsync(page, cancellationToken: Stop);
+            Assert.True(own.Kvs.Equals((await copy.Kv.RangeAsync(page, cancellationToken: Stop)).Kvs), $"The keys from {number} differ.");
+        }
     }
 
     private static Task<LocalCluster> StartAsync(long mebibytes) => LocalCluster.StartAsync(ServerProgram.Raft with

@@ -16,6 +16,8 @@ internal sealed class EtcdInstance : IAsyncDisposable
     private readonly LocalCluster _cluster =
         new(ServerProgram.Etcd.With("--unsafe-no-fsync", "--log-level=warn", "--heartbeat-interval=10", "--election-timeout=50"), 1);
 
+    public ChannelBase Channel => _cluster.GetChannel(Member);
+
     private LocalMember Member => _cluster.Members[0];
 
     private KV.KVClient Keys => new(_cluster.GetChannel(Member));
@@ -41,10 +43,12 @@ internal sealed class EtcdInstance : IAsyncDisposable
 
     public Task ApplyAsync(Command command) => RandomHistory.SendAsync(command, _cluster.GetChannel(Member).CreateCallInvoker());
 
-    public async Task SaveAsync(string path)
+    public Task SaveAsync(string path) => SaveAsync(Channel, path);
+
+    public static async Task SaveAsync(ChannelBase server, string path)
     {
         await using var file = File.Create(path);
-        using var call = new Maintenance.MaintenanceClient(_cluster.GetChannel(Member)).Snapshot(new());
+        using var call = new Maintenance.MaintenanceClient(server).Snapshot(new());
         await foreach (var chunk in call.ResponseStream.ReadAllAsync())
             await file.WriteAsync(chunk.Blob.Memory);
     }

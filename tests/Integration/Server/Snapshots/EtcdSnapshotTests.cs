@@ -78,9 +78,9 @@ public sealed class EtcdSnapshotTests : IAsyncDisposable
     [Fact]
     public async Task Etcd_can_rebalance_an_exported_tree_with_three_levels()
     {
-        for (var i = 0; i < 250; i++)
+        for (var i = 0; i < 260; i++)
         {
-            var value = ByteString.CopyFrom(new byte[i == 100 ? 1_400_000 : 1500]);
+            var value = ByteString.CopyFrom(new byte[i == 100 ? 1_400_000 : 33_000]); // two for each leaf
             Apply(_store, new() { Put = new() { Key = ByteString.CopyFrom((byte)(i % 3)), Value = value } });
         }
 

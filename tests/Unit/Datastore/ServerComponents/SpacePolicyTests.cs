@@ -114,6 +114,14 @@ public sealed class SpacePolicyTests
             isUnlimited ? long.MaxValue : 84 * MiB,
             SpacePolicy.Decide(Store(900, inUse, free: 100) with { IsRewriting = isRewriting }).Fit.MergeBytes);
 
+    [Theory]
+    [InlineData(50_000, true)]
+    [InlineData(2_600, true)]
+    [InlineData(2_400, false)]
+    [InlineData(100, false)]
+    public void Obsolete_files_are_deleted_at_once_long_before_the_volume_is_tight(long free, bool spreads) =>
+        Assert.Equal(spreads, SpacePolicy.Decide(Store(1_000, 1_000, free: free)).Fit.SpreadsDeletions);
+
     private static SpaceFacts Store(long total, long inUse, long? obsolete = null, long free = 50_000) =>
         new(new(100_000 * MiB, free * MiB), 1_000 * MiB, total * MiB)
         {

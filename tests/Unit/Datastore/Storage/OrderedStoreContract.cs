@@ -186,8 +186,14 @@ public abstract class OrderedStoreContract
         for (var count = random.Next(6); count > 0; count--)
         {
             var key = RandomKey(random);
-            switch (random.Next(6))
+            switch (random.Next(7))
             {
+                case 6:
+                    byte[] end = [.. key, (byte)random.Next(256)];
+                    batch.DeleteRange(key, end);
+                    model.Keys.Where(other => model.Comparer.Compare(key, other) <= 0 && model.Comparer.Compare(other, end) < 0).ToList()
+                        .ForEach(other => model.Remove(other));
+                    break;
                 case 0 or 1:
                     batch.Delete(key);
                     model.Remove(key);

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Google.Protobuf;
+using Raft.KeyValue.Ports;
+using Raft.Node;
+using Raft.Node.Applying;
+using Raft.Protocol;
+using Raft.Protocol.Etcd;
+using Raft.Serving;
+using Raft.Storage.Ordered;
+using static Raft.KeyValue.Tests.TestCommands;
+
+namespace Raft.Storage.Tests;
+
+public sealed class RangeDeletionTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void Locks_and_queues_create_no_range_deletion()
+    {
+        using var files = Open();
+        using var store = new ConcurrentStore(files) { WritesRanges = true };
+        for (var number = 1; number <= 2_000; number++)
+        {
+            Apply(store, new LeaseGrantRequest { ID = number, TTL = 60 });
+            Apply(store, new PutRequest { Key = Bytes($"lock/{number:x}"), Lease = number });
+            Apply(store, new LeaseRevokeRequest { ID = number });
+            Apply(store, new PutRequest { Key = Bytes($"queue/{number:d5}") });
+            Apply(store, new DeleteRangeRequest { Key = Bytes("queue/"), RangeEnd = Bytes("queue0") });
+        }
+
+        Assert.False(files.HasRangeDeletions);
+    }
+
+    [Theory]
+    [InlineData(1_000, ClusterVersion.Initial)]
+    [InlineData(1_001, ClusterVersion.RangeDeletions)]
+    public async Task A_restored_cluster_with_range_deletions_starts_at_the_version_that_allows_them(int deleted, uint version)
+    {
+        using (var source = Open())
+        using (var store = new ConcurrentStore(source) { WritesRanges = true })
+        {
+            InitialState.MarkImported(source);
+            for (var number = 0; number < deleted; number++)
+                Apply(store, new PutRequest { Key = Bytes($"a/{number}") });
+            Apply(store, new DeleteRangeRequest { Key = Bytes("a"), RangeEnd = Bytes("b") });
+            await source.FlushAsync();
+        }
+
+        using var files = Open();
+        await InitialState.RestoreAsync(files, [new() { ID = 2 }], revisionBump: 0);
+
+        using var restored = new ConcurrentStore(files);
+        Assert.Equal(version, AppliedRecord.Read(restored).ClusterVersion);
+    }
+
+    [Fact]
+    public async Task Range_deletions_do_not_pile_up_in_the_write_buffer_where_each_slows_down_reads()
+    {
+        using var files = Open();
+        for (var number = 0; number < 1_200; number++)
+        {
+            var batch = new OrderedBatch();
+            batch.DeleteRange(Bytes($"k{number}").Memory, Bytes($"k{number}!").Memory);
+            files.Write(batch);
+        }
+
+        await Until.TrueAsync("the buffer has been flushed", () => FindFiles("*.sst").Length > 0);
+    }
+
+    [Fact]
+    public async Task Obsolete_files_are_deleted_one_after_another_until_space_is_short()
+    {
+        using var files = Open();
+        files.Fit(new(FileBytes: null, MergeBytes: long.MaxValue, MayRunOut: false, SpreadsDeletions: true));
+        for (var file = 0; file < 8; file++)
+        {
+            var batch = new OrderedBatch();
+            batch.Put("k"u8.ToArray(), new byte[16 << 20]);
+            files.Write(batch);
+            await files.FlushAsync();
+        }
+
+        await files.DefragmentAsync();
+        await Until.TrueAsync("files wait for their deletion", () => FindFiles("*.trash").Length > 0);
+
+        files.Fit(new(FileBytes: null, MergeBytes: long.MaxValue, MayRunOut: false, SpreadsDeletions: false));
+        await Until.TrueAsync("they are gone", () => FindFiles("*.sst*").Length == 1);
+    }
+
+    private static void Apply(ConcurrentStore store, IMessage request)
+    {
+        var transaction = store.Begin();
+        Assert.Null(transaction.Apply(Command(request)).Error);
+        store.Commit(transaction);
+    }
+
+    private RocksStore Open() => RocksStore.Open(_folder.Sub("store"), _folder.Sub("staging"), new());
+
+    private string[] FindFiles(string pattern) => Directory.GetFiles(_folder.Sub("store"), pattern, SearchOption.AllDirectories);
+}
