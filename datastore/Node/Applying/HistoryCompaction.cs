@@ -124,12 +124,12 @@ internal sealed class HistoryCompaction(
 
         if (isWritten && _sweptBytes >= ReclaimBytes && (store.NeedsMarking || !store.HasCompactionWork))
         {
-            _sweptBytes = 0;
-            inbox.PostWhenCompleted(ports.State.ReclaimAsync(), error =>
+            inbox.PostWhenCompleted(ports.State.ReclaimAsync(_sweptBytes), error =>
             {
                 if (error is not null)
                     halt.Handle(error);
             });
+            _sweptBytes = 0;
         }
 
         for (var i = _waiters.Count - 1; i >= 0; i--)

@@ -17,7 +17,7 @@ public interface IStateStore : IOrderedStore
     Task FlushAsync();
 
     /// <summary>Starts the merges that return the disk space of a compacted history. A few range deletions would not cause them.</summary>
-    Task ReclaimAsync() => FlushAsync();
+    Task ReclaimAsync(long sweptBytes) => FlushAsync();
 
     /// <summary>
     /// Creates a consistent copy of the store. It takes little time, because the files are hard links, or else are copied in the

@@ -253,12 +253,19 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     public Task FlushAsync() => RunInBackground(generation => _options.SpaceWait.Run(generation, Flush));
 
-    /// <remarks>RocksDB merges the files of large values by itself, because it weighs each deletion by the size that it frees.</remarks>
-    public Task ReclaimAsync() => RunInBackground(generation =>
+    /// <remarks>
+    /// Deletions can overlap all files of large values. Unless they free much of the store, RocksDB decides when that merge is worthwhile.
+    /// </remarks>
+    public Task ReclaimAsync(long sweptBytes) => RunInBackground(generation =>
     {
+        var database = generation.Database;
+        database.WaitForOldSnapshots(_options.OldViewTimeout); // a merge would keep their data
         _options.SpaceWait.Run(generation, Flush);
-        generation.Database.SuggestMerge(
-            generation.Database.DefaultFamily, [IOrderedStore.HistoryKeyspace], [IOrderedStore.HistoryKeyspace + 1]);
+        database.SuggestMerge(database.DefaultFamily, IOrderedStore.HistoryKeyspace);
+        if (database.ValueFamily is { } values && sweptBytes >= generation.Measure().Total / 4)
+        {
+            database.SuggestMerge(values, IOrderedStore.ValueKeyspace);
+        }
     });
 
     /// <summary>Rewrites the store to reclaim the disk space of deleted data. Reads and writes continue in the meantime.</summary>

@@ -149,15 +149,11 @@ internal sealed unsafe class RocksDatabase : IDisposable
         return GetProperty(Errors) == errors || !ListFiles(family, first, last).Overlaps(files);
     }
 
-    /// <summary>Schedules the files of a range for a merge into the next level, and returns immediately.</summary>
-    public void SuggestMerge(nint family, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
+    /// <summary>Schedules the files with a first byte of their keys for a merge into the next level, and returns immediately.</summary>
+    public void SuggestMerge(nint family, byte keyspace)
     {
-        var error = nint.Zero;
-        fixed (byte* from = first, until = last)
-        {
-            NativeRocks.SuggestCompaction(_handle, family, from, (nuint)first.Length, until, (nuint)last.Length, ref error);
-        }
-
+        var (error, end) = (nint.Zero, (byte)(keyspace + 1));
+        NativeRocks.SuggestCompaction(_handle, family, &keyspace, 1, &end, 1, ref error);
         RocksException.ThrowIf(error);
     }
 

@@ -139,7 +139,6 @@ public sealed class MixedVersionTests
 
         async Task RestartAsync(LocalMember restarted, ServerProgram program)
         {
-            await restarted.Process!.DisposeAsync();
             await ReplaceAsync(cluster, restarted, program);
             await cluster.WaitUntilReadyAsync();
         }
