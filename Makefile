@@ -36,7 +36,7 @@ test-all: ## also run the tests that need other programs, and install these (NEE
 
 test-extended: ## run what .ci/run omits: full sizes, browsers, further object stores, Docker, arm64 and all scenarios (about four hours)
 	@FULL=1 tests/run.sh Unit/Datastore Unit/Operator Simulation Differential
-	@FULL=1 tests/run.sh Integration/Server -- -class '*FileFaultTests'
+	@FULL=1 tests/run.sh Integration/Server -- -class '*FileFaultTests' -class '*SmallMemoryTests'
 	@$(MAKE) check
 	@$(MAKE) robustness MINUTES=20
 	@$(MAKE) scale CLUSTERS=50

@@ -80,33 +80,36 @@ public sealed class SmallMemoryTests
         Assert.Matches("has 96 MiB of memory .* at least 256 MiB", cluster.Members[0].Process!.RecentOutput);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
+    [Fact]
     [Trait("Needs", "programs")]
-    public async Task Exports_many_small_keys_in_a_file_that_etcd_serves(bool isCompacted)
+    public async Task Exports_many_small_keys_in_a_file_that_etcd_serves()
     {
         var keys = RandomCases.IsFullRun ? 5_000_000 : 30_000;
         await using var cluster = await StartAsync(mebibytes: 256);
         var channel = cluster.GetChannel(cluster.Members[0]);
         var client = new BulkClient(channel);
         var revision = await client.FillAsync("a/", keys, valueBytes: 20);
-        if (isCompacted)
-            await client.Kv.CompactAsync(new() { Revision = revision, Physical = true }, cancellationToken: Stop);
 
-        var path = Path.Combine(cluster.Folder, "snapshot.db");
-        await EtcdInstance.SaveAsync(channel, path);
+        // The history has the versions in order. After a compaction, they must be sorted.
+        await ExportAsync();
+        await client.Kv.CompactAsync(new() { Revision = revision, Physical = true }, cancellationToken: Stop);
+        await ExportAsync();
 
-        await using var etcd = new EtcdInstance();
-        await etcd.RestoreAsync(path);
-        await etcd.StartAsync();
-        var copy = new BulkClient(etcd.Channel);
-        Assert.Equal(keys, await copy.CountAsync("a/"));
-        for (var number = 0; number < keys; number += keys / 10)
+        async Task ExportAsync()
         {
-            var page = new RangeRequest { Key = Bytes($"a/{number:d8}"), RangeEnd = Bytes($"a/{number + 3_000:d8}") };
-            var own = await client.Kv.RangeAsync(page, cancellationToken: Stop);
-            Assert.True(own.Kvs.Equals((await copy.Kv.RangeAsync(page, cancellationToken: Stop)).Kvs), $"The keys from {number} differ.");
+            var path = Path.Combine(cluster.Folder, "snapshot.db");
+            await EtcdInstance.SaveAsync(channel, path);
+            await using var etcd = new EtcdInstance();
+            await etcd.RestoreAsync(path);
+            await etcd.StartAsync();
+            var copy = new BulkClient(etcd.Channel);
+            Assert.Equal(keys, await copy.CountAsync("a/"));
+            for (var number = 0; number < keys; number += keys / 10)
+            {
+                var page = new RangeRequest { Key = Bytes($"a/{number:d8}"), RangeEnd = Bytes($"a/{number + 3_000:d8}") };
+                var own = await client.Kv.RangeAsync(page, cancellationToken: Stop);
+                Assert.True(own.Kvs.Equals((await copy.Kv.RangeAsync(page, cancellationToken: Stop)).Kvs), $"Page {number} differs.");
+            }
         }
     }
 
