@@ -149,9 +149,16 @@ internal sealed unsafe class RocksDatabase : IDisposable
         return GetProperty(Errors) == errors || !ListFiles(family, first, last).Overlaps(files);
     }
 
-    /// <summary>Schedules the files with a first byte of their keys for a merge into the next level, and returns immediately.</summary>
+    /// <summary>Has the files of a keyspace merged into the next level. In a young store, this waits for the merge.</summary>
     public void SuggestMerge(nint family, byte keyspace)
     {
+        // RocksDB ignores a suggestion for the deepest level with files. Until its first merge fills the last level, that is level 0.
+        if (GetText("rocksdb.num-files-at-level6", family) == "0")
+        {
+            _ = TryCompact(family); // after a failure, the files stay as they were
+            return;
+        }
+
         var (error, end) = (nint.Zero, (byte)(keyspace + 1));
         NativeRocks.SuggestCompaction(_handle, family, &keyspace, 1, &end, 1, ref error);
         RocksException.ThrowIf(error);
