@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Raft.KeyValue;
@@ -23,20 +22,28 @@ public static class EtcdSnapshotExport
     private static readonly Comparer<BoltElement> ByKey =
         Comparer<BoltElement>.Create(static (left, right) => left.Key.Span.SequenceCompareTo(right.Key.Span));
 
-    /// <summary>Returns the chunks of <see cref="ReadBatches"/>. Each is valid until the next one is read.</summary>
-    public static IEnumerable<SnapshotResponse> ReadChunks(StoreView view, Action onRead) =>
-        ReadBatches(view, onRead).SelectMany(static batch => batch);
+    /// <summary>Returns the chunks of <see cref="ReadBatches"/>, and their checksum. Each is valid until the next one is read.</summary>
+    public static IEnumerable<SnapshotResponse> ReadChunks(StoreView view, Action onRead)
+    {
+        using var checksum = new SnapshotChecksum();
+        foreach (var chunk in ReadBatches(view, onRead).SelectMany(static batch => batch))
+        {
+            checksum.Add(chunk);
+            yield return chunk;
+        }
+
+        yield return checksum.Complete();
+    }
 
     /// <summary>
-    /// Returns the snapshot in batches of chunks. The enumeration blocks on the disk, and scans all keys and the history before the first
-    /// batch. As in etcd, the checksum is a separate chunk that <c>remaining_bytes</c> does not count.
+    /// Returns the snapshot without its <see cref="SnapshotChecksum"/>, in batches of chunks. The enumeration blocks on the disk, and scans
+    /// all keys and the history before the first batch.
     /// </summary>
     /// <param name="onRead">Called for each scanned record. It can pause the export, or throw to cancel it.</param>
     /// <returns>The batches. Each stays valid while the next one is read, but no longer.</returns>
     public static IEnumerable<List<SnapshotResponse>> ReadBatches(StoreView view, Action onRead)
     {
         var writer = new BoltWriter(GetBuckets(view, onRead));
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var remaining = writer.LengthBytes;
         foreach (var part in writer.Encode())
         {
@@ -44,15 +51,12 @@ public static class EtcdSnapshotExport
             for (var offset = 0; offset < part.Length; offset += ChunkBytes)
             {
                 var chunk = part.Slice(offset, Math.Min(ChunkBytes, part.Length - offset));
-                hash.AppendData(chunk.Span);
                 remaining -= chunk.Length;
                 batch.Add(new() { Blob = UnsafeByteOperations.UnsafeWrap(chunk), RemainingBytes = (ulong)remaining });
             }
 
             yield return batch;
         }
-
-        yield return [new() { Blob = ByteString.CopyFrom(hash.GetHashAndReset()) }];
     }
 
     private static BoltBucket[] GetBuckets(StoreView view, Action onRead) =>

@@ -162,7 +162,7 @@ internal sealed class MaintenanceService(
         {
             await exports.SendAsync(
                 member.Node.Store,
-                member.Pace.Begin(StorePace.GetPatience(Call.Of(context).Deadline.Remaining), context.CancellationToken),
+                () => member.Pace.Begin(StorePace.GetPatience(Call.Of(context).Deadline.Remaining), context.CancellationToken),
                 (chunk, ended) =>
                 {
                     (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), options.EtcdVersion.Cluster);

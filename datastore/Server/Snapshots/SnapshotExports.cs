@@ -20,7 +20,7 @@ internal sealed class SnapshotExports(TimeProvider time) : IDisposable
     private readonly SemaphoreSlim _slots = new(ExportsMax);
 
     public async Task SendAsync(
-        ConcurrentStore store, StoreJob job, Func<SnapshotResponse, CancellationToken, Task> sendAsync,
+        ConcurrentStore store, Func<StoreJob> beginJob, Func<SnapshotResponse, CancellationToken, Task> sendAsync,
         CancellationToken cancellationToken)
     {
         using var stalled = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
@@ -33,16 +33,21 @@ internal sealed class SnapshotExports(TimeProvider time) : IDisposable
         try
         {
             using var view = store.OpenView();
+            using var checksum = new SnapshotChecksum();
 
-            // Reading is only one batch ahead of sending, so a slow client occupies no thread.
-            using var batches = EtcdSnapshotExport.ReadBatches(view, job.Yield).GetEnumerator();
-            for (var hasBatch = await job.RunAsync(batches.MoveNext); hasBatch;)
+            // The checksum can take as long as reading, so they have a job each. Reading is only one batch ahead of sending, so a slow
+            // client occupies no thread.
+            var (reading, hashing) = (beginJob(), beginJob());
+            using var batches = EtcdSnapshotExport.ReadBatches(view, reading.Yield).GetEnumerator();
+            for (var hasBatch = await reading.RunAsync(batches.MoveNext); hasBatch;)
             {
                 var batch = batches.Current;
-                var next = job.RunAsync(batches.MoveNext);
-                await Task.WhenAll(SendBatchAsync(batch, view.Revision), next);
+                var next = reading.RunAsync(batches.MoveNext);
+                await Task.WhenAll(hashing.RunAsync(() => batch.ForEach(checksum.Add)), SendBatchAsync(batch, view.Revision), next);
                 hasBatch = await next;
             }
+
+            await SendBatchAsync([checksum.Complete()], view.Revision);
         }
         finally
         {

@@ -29,6 +29,7 @@ public sealed class SnapshotExportsTests
         await ExportAsync(0);
 
         Task ExportAsync(int delayMs) => exports.SendAsync(
-            store, pace.Begin(StorePace.Patience, CancellationToken.None), (_, ended) => Task.Delay(delayMs, ended), CancellationToken.None);
+            store, () => pace.Begin(StorePace.Patience, CancellationToken.None), (_, ended) => Task.Delay(delayMs, ended),
+            CancellationToken.None);
     }
 }
