@@ -25,9 +25,6 @@ internal sealed class HistoryCompaction(
     /// <summary>The records to remove for each new change: two each for itself, the later deletion of its key, and the backlog.</summary>
     private const int DebtPerChange = 6;
 
-    /// <summary>The size of the swept records that is worth a flush and a merge. Less can wait for the next one.</summary>
-    private const long ReclaimBytes = 8 << 20;
-
     private readonly List<(long Revision, PendingCall<bool> Call)> _waiters = [];
     private volatile bool _isRunning;
     private bool _isStepPending;
@@ -161,6 +158,12 @@ internal sealed class HistoryCompaction(
         bool ShouldStop(long removed) => removed >= Math.Max(debt, options.CompactionBatchSize)
             || Now - (first ??= Now) >= (removed < debt ? StepMsMax : StepMs);
     }
+
+    /// <summary>
+    /// The size of the swept records that is worth a flush and a merge. Under a steady load, flushes come by themselves, and each further
+    /// one adds to the merges.
+    /// </summary>
+    private long ReclaimBytes => Math.Clamp(store.Live.Bytes.GetValueOrDefault() / 2, 8 << 20, 128 << 20);
 
     /// <summary>The number of records that the next step must remove.</summary>
     private long Debt => _debt + (DebtPerChange * (store.Changes - _countedChanges));

@@ -64,7 +64,7 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
     private readonly Generation _generation;
     private readonly BoundedReadOptions? _bound;
     private nint _handle;
-    private readonly long _skippedBefore = PerformanceCounters.SkippedEntries;
+    private readonly (long, long) _skippedBefore = PerformanceCounters.Skipped;
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private bool _isValid;
 
@@ -84,7 +84,7 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
         _handle = _bound is null ? database.OpenIterator(snapshot, family ?? database.DefaultFamily) : database.OpenIterator(_bound);
     }
 
-    public long SkippedEntries => PerformanceCounters.SkippedEntries - _skippedBefore;
+    public long SkippedEntries => PerformanceCounters.GetSkippedSince(_skippedBefore);
 
     public ReadOnlySpan<byte> Key
     {

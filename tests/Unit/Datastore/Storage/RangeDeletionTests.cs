@@ -72,6 +72,28 @@ public sealed class RangeDeletionTests : IDisposable
     }
 
     [Fact]
+    public async Task Scans_do_not_keep_skipping_the_keys_that_a_range_hides()
+    {
+        const int Keys = 50_000;
+        using var files = Open();
+        var batch = new OrderedBatch();
+        for (var number = 0; number < Keys; number++)
+            batch.Put(Bytes($"k{number}").Memory, default);
+        batch.DeleteRange("k"u8.ToArray(), "l"u8.ToArray());
+        files.Write(batch);
+
+        Assert.InRange(Scan(), Keys, Keys + 1);
+        await Until.TrueAsync("the keys have been purged", () => Scan() == 0);
+
+        long Scan()
+        {
+            using var cursor = files.OpenCursor();
+            Assert.False(cursor.SeekAtOrAfter("k"u8));
+            return cursor.SkippedEntries;
+        }
+    }
+
+    [Fact]
     public async Task Obsolete_files_are_deleted_one_after_another_until_space_is_short()
     {
         using var files = Open();
