@@ -5,7 +5,7 @@ using Raft.KeyValue.Layout;
 namespace Raft.KeyValue.Compacting;
 
 /// <summary>
-/// What the <see cref="Marker"/> has found in a part of the compacted history, and what the <see cref="Sweep"/> has yet to delete. The
+/// The records that the <see cref="Marker"/> has found in a part of the compacted history, until the <see cref="Sweep"/> deletes them. The
 /// lists are sorted in descending order, so that the sweep can take from their ends.
 /// </summary>
 /// <param name="CompactedRevision">The compacted revision at the time of marking.</param>

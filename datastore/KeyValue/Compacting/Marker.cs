@@ -27,7 +27,7 @@ internal sealed class Marker
     private readonly Garbage _garbage;
     private readonly bool _writesRanges;
 
-    /// <summary>The last change of each revision. No value lies between it and the first change of the next revision.</summary>
+    /// <summary>The last change of each revision. Its neighbor is the first change of the next revision.</summary>
     private readonly List<ChangePosition> _revisionEnds = [];
 
     private long _bytes;

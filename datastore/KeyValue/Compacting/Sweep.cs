@@ -5,7 +5,7 @@ using Raft.KeyValue.Writing;
 
 namespace Raft.KeyValue.Compacting;
 
-/// <summary>What one step of a compaction has removed.</summary>
+/// <summary>The records that one step of a compaction has removed.</summary>
 /// <param name="Bytes">The size of the records. They stay on disk until the store merges its files.</param>
 public readonly record struct CompactionStep(long Records, long Bytes);
 

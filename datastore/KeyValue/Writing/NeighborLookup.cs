@@ -7,7 +7,7 @@ namespace Raft.KeyValue.Writing;
 
 /// <summary>
 /// Looks up many keys in one keyspace. While they are neighbors, a cursor follows them. That is several times faster than lookups, and
-/// shows that no other key lies between them. The data must not change in the meantime.
+/// shows that no other key is between them. The data must not change in the meantime.
 /// </summary>
 internal sealed class NeighborLookup(IStateReader reader, byte keyspace) : IDisposable
 {
@@ -28,7 +28,7 @@ internal sealed class NeighborLookup(IStateReader reader, byte keyspace) : IDisp
 
     /// <summary>
     /// Expects the neighbors of the key that has just been found. Call this at most once for a key. Otherwise, the cursor could skip the
-    /// same deleted entries again and again.
+    /// same deleted entries repeatedly.
     /// </summary>
     public void Follow(ReadOnlySpan<byte> userKey)
     {

@@ -110,7 +110,7 @@ internal sealed class RocksSettings : IDisposable
     /// <summary>The options of the column family of large values.</summary>
     public nint Values { get; } = NativeRocks.CreateOptions();
 
-    public FileManager Files { get; }
+    public FileBudget Files { get; }
 
     /// <summary>
     /// Whether a list can find a value's block in the cache again: if it holds further values, or if the whole range fits. Otherwise,

@@ -9,7 +9,7 @@ using Raft.Serving;
 
 namespace Raft.KeyValue.Tests;
 
-/// <summary>A store that follows a log, and can crash or install a snapshot. It tells what its batches contain.</summary>
+/// <summary>A store that follows a log, and can crash or install a snapshot.</summary>
 /// <param name="upgradeAt">The index of the log from which on the cluster has the latest version. Before, it has format 4.</param>
 internal sealed class SweptMember(List<Command> log, StoreSizes sizes, int upgradeAt, bool mayWriteRanges) : IOrderedStore
 {

@@ -5,7 +5,7 @@ using Raft.Storage.Rocks;
 namespace Raft.Storage.Ordered;
 
 /// <summary>Limits how fast RocksDB takes and returns disk space. Thread-safe.</summary>
-internal sealed class FileManager : IDisposable
+internal sealed class FileBudget : IDisposable
 {
     private const ulong Unreachable = 1UL << 60;
 
@@ -19,7 +19,7 @@ internal sealed class FileManager : IDisposable
     private readonly Lock _gate = new();
     private nint _manager = NativeRocks.CreateFileManager(Environment);
 
-    public FileManager(nint options)
+    public FileBudget(nint options)
     {
         NativeRocks.SetAllowedSpace(_manager, Unreachable);
         NativeRocks.SetTrashShareMax(_manager, double.MaxValue); // otherwise, most files of a large sweep would be deleted at once
