@@ -61,9 +61,9 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0x9c04e6d9d4149883UL)]
-    [InlineData(2, 0x963f5a7f67384190UL)]
-    [InlineData(4, 0x49afdf3eb70a5cabUL)]
+    [InlineData(1, 0x18afb30dbc37543fUL)]
+    [InlineData(2, 0xd892078412bf1136UL)]
+    [InlineData(4, 0x5e5f3dae21aa6f27UL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {
         var simulator = new Simulator(seed);

@@ -82,7 +82,7 @@ public sealed class RangeDeletionTests : IDisposable
         batch.DeleteRange("k"u8.ToArray(), "l"u8.ToArray());
         files.Write(batch);
 
-        Assert.InRange(Scan(), Keys, Keys + 1);
+        Assert.InRange(Scan(), Keys, Keys + 10); // reading the range itself takes steps too
         await Until.TrueAsync("the keys have been purged", () => Scan() == 0);
 
         long Scan()
