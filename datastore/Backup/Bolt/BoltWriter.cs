@@ -18,8 +18,8 @@ internal sealed record BoltBucket(string Name, IEnumerable<BoltElement> Entries,
 
 /// <summary>Writes a bbolt file sequentially.</summary>
 /// <remarks>
-/// The first pages name the root, which is the last page. Its place is planned from the sizes of the buckets, as if each node wasted most
-/// of a page. The pages that remain before it are free. As in etcd's own files, there is no list of free pages, so bbolt searches for them.
+/// The first pages refer to the root, which is the last page. Its position is calculated from the sizes of the buckets, with the most
+/// padding that each node can need. Unused pages are free. Like etcd's own files, the file omits the freelist, and bbolt rebuilds it.
 /// </remarks>
 internal sealed class BoltWriter
 {
