@@ -94,10 +94,16 @@ public sealed class RangeDeletionTests : IDisposable
     }
 
     [Fact]
-    public async Task Obsolete_files_are_deleted_one_after_another_until_space_is_short()
+    public async Task Obsolete_files_wait_for_their_deletion_and_then_disappear()
     {
         using var files = Open();
         files.Fit(new(FileBytes: null, MergeBytes: long.MaxValue, MayRunOut: false, SpreadsDeletions: true));
+
+        // A file waits only briefly, so polling could miss it.
+        var isQueued = false;
+        using var watcher = new FileSystemWatcher(_folder.Sub("store"), "*.sst.trash") { IncludeSubdirectories = true };
+        watcher.Renamed += (_, _) => Volatile.Write(ref isQueued, true);
+        watcher.EnableRaisingEvents = true;
         for (var file = 0; file < 8; file++)
         {
             var batch = new OrderedBatch();
@@ -107,9 +113,7 @@ public sealed class RangeDeletionTests : IDisposable
         }
 
         await files.DefragmentAsync();
-        await Until.TrueAsync("files wait for their deletion", () => FindFiles("*.trash").Length > 0);
-
-        files.Fit(new(FileBytes: null, MergeBytes: long.MaxValue, MayRunOut: false, SpreadsDeletions: false));
+        await Until.TrueAsync("files wait for their deletion", () => Volatile.Read(ref isQueued));
         await Until.TrueAsync("they are gone", () => FindFiles("*.sst*").Length == 1);
     }
 
