@@ -70,6 +70,7 @@ public sealed class SourceFaultTests(ITestOutputHelper output)
         await using var pair = new StandbyPair(isEtcd: true, sourceSize: 3);
         await RunAsync(pair, hasLogin: false, seed: 0, async source =>
         {
+            // No compaction precedes the fault: it could remove revisions that are still in transit, so that no watch can resume.
             var member = await BeginImportAsync(pair, source);
             var earlier = source.AgentConnections.ToList();
             await source.InjectAsync(SourceFault.BrokenConnections, member, isImporting: true);
@@ -164,9 +165,7 @@ public sealed class SourceFaultTests(ITestOutputHelper output)
         source.LimitRate(ImportBytesPerSecond);
         var findSender = source.TrackSender(LargeValueBytes);
         await pair.StartAgentAsync(source.Endpoints);
-        var member = await FindSenderAsync(pair, findSender);
-        await source.CompactAsync(await source.WriteAsync());
-        return member;
+        return await FindSenderAsync(pair, findSender);
     }
 
     /// <summary>Runs a scenario under writes and compactions, and then compares all keys.</summary>
@@ -199,6 +198,7 @@ public sealed class SourceFaultTests(ITestOutputHelper output)
     private async Task ImportAsync(StandbyPair pair, FaultySource source, SourceFault fault)
     {
         var member = await BeginImportAsync(pair, source);
+        await source.CompactAsync(await source.WriteAsync());
         Log($"{fault} during the import, aimed at member {member.Name}");
         var healAsync = await source.InjectAsync(fault, member, isImporting: true);
 
