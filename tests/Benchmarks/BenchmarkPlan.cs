@@ -29,6 +29,12 @@ internal sealed record BenchmarkPlan
 
     public required DirectoryInfo Data { get; init; }
 
+    /// <summary>The keys and the connections of the parts that run <see cref="Loads"/>.</summary>
+    public string LoadSetup => $"""
+        The store has {Keys:N0} keys with values of {KeySpace.ValueBytes} bytes.
+        Clients call {(Target == Target.All ? "all members in turn" : "the leader")}, with {Connections.PerMember} connections per member.
+        """;
+
     /// <summary>Returns each server once per round. The order rotates, so that background load affects all servers alike.</summary>
     public IEnumerable<ServerKind> Alternate(int defaultRounds) =>
         from round in Enumerable.Range(0, Rounds ?? defaultRounds)

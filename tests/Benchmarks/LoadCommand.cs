@@ -23,7 +23,7 @@ internal sealed class LoadCommand
     private readonly Option<DirectoryInfo> _data = new("--data") { Description = "Folder for the data of the members.", Required = true };
     private readonly Option<string> _raft = new("--raft") { Description = "Path of the server." };
     private readonly Option<string> _baseline = new("--baseline") { Description = "Path of another build of the server to compare with." };
-    private readonly Option<string> _etcd = new("--etcd") { Description = "Path of etcd 3.5." };
+    private readonly Option<string> _etcd = new("--etcd") { Description = "Path of etcd." };
     private readonly Option<string> _newerEtcd = new("--newer-etcd") { Description = "Path of etcd 3.6 or later." };
     private readonly Option<string> _tool = new("--tool") { Description = "Path of etcd's benchmark tool." };
     private readonly Option<string> _etcdctl = new("--etcdctl") { Description = "Path of etcdctl." };
@@ -48,8 +48,10 @@ internal sealed class LoadCommand
         var part = options.GetValue(_part) ?? Part.Workloads;
         var (plan, commit) = (CreatePlan(options), options.GetValue(_commit) ?? "unknown");
         plan.Data.Create();
-        var hasOwnLoad = part is not (Part.Workloads or Part.Large or Part.Pause);
-        var setup = await MachineDescription.DescribeAsync(plan, commit, hasOwnLoad);
+        var file = options.GetValue(_report)?.FullName;
+        if (file is not null)
+            new ReportPage(await File.ReadAllTextAsync(file, stop)).RequireBlocksOf(part);
+        var setup = await MachineDescription.DescribeAsync(part, plan, commit);
         var report = await (part switch
         {
             Part.Large => new LargePart(plan, stop).RunAsync(),
@@ -66,15 +68,15 @@ internal sealed class LoadCommand
             Part.Disk => new DiskPart(plan, stop).RunAsync(),
             _ => new WorkloadsPart(plan, stop).RunAsync(),
         });
-        Console.WriteLine(ReportPage.Update("", part, report, setup));
+        Console.WriteLine($"{report.Details}{report.Format(setup)}\n");
         if (report.Targets.Count > 0)
             Console.WriteLine(report.FormatTargets());
-        if (options.GetValue(_report)?.FullName is { } file)
+
+        if (file is not null)
         {
-            var previous = File.Exists(file) ? await File.ReadAllTextAsync(file, stop) : "";
-            var page = ReportPage.Update(previous, part, report, setup);
-            await File.WriteAllTextAsync(file, page, stop);
-            await File.WriteAllTextAsync(Path.ChangeExtension(file, ".svg"), ReportPage.DrawChart(page), stop);
+            var page = new ReportPage(await File.ReadAllTextAsync(file, stop)).Update(part, report, setup);
+            await File.WriteAllTextAsync(file, page.Text, stop);
+            await File.WriteAllTextAsync(Path.ChangeExtension(file, ".svg"), page.DrawChart(), stop);
         }
 
         return report.HasFailures ? 1 : 0;

@@ -22,7 +22,8 @@
 #   run.sh backup              measures a restore of 1 GiB, and the write throughput during backups
 #   DATA         the directory for the members' data (default .run/bench in the repository)
 #   RAFT_SERVER  the server binary to measure (default: built with the same settings as the image)
-#   NEWER_ETCD   the binary of etcd 3.6 or later, to compare with in addition to etcd 3.5
+#   RAFT_ETCD    the binary of etcd, with etcdctl and etcdutl next to it (default: etcd 3.5 from Debian)
+#   NEWER_ETCD   the binary of etcd 3.6 or later, to compare with in addition
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/../.." && pwd)

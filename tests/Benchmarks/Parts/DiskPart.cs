@@ -27,10 +27,10 @@ internal sealed class DiskPart(BenchmarkPlan plan, CancellationToken stop)
 
         var periods = Enumerable.Range(1, Periods).Select(period => $"to {_duration.TotalMinutes * period / Periods:0.#} min");
         var text = $"""
+            {Markdown.Table(["server", "writes", "KiB to disk per write and member", .. periods], rows)}
+
             The mixed workload runs with {plan.Keys:N0} objects and an interval of {Interval.TotalSeconds} s. Each client waits for
             {Pause.TotalMilliseconds} ms after a write. The table shows the largest data directory of each period in MiB, including the log.
-
-            {Markdown.Table(["server", "writes", "KiB to disk per write and member", .. periods], rows)}
             """;
         return new([], text, HasFailures: false);
     }

@@ -31,12 +31,13 @@ internal sealed class LargePart(BenchmarkPlan plan, CancellationToken stop)
         string[] header =
             ["server", "load time (ms)", "peak memory during load (MiB)", "requests/s", "resident memory (MiB)", "restart time (ms)"];
         var text = $"""
+            {Markdown.Table(header, rows)}
+
+            {plan.LoadSetup}
             The keys are loaded once, before the first round. Each round runs {_load.Clients} clients ({_load.Title}) for {_load.Seconds} s,
             records the highest memory usage of any member, and then kills and restarts all members. The restart time is measured from
             starting the members to the first acknowledged write, so it includes the leader election. The benchmark does not clear the page
             cache.
-
-            {Markdown.Table(header, rows)}
             """;
         return new(targets, text, _results.HasFailures);
     }

@@ -35,10 +35,11 @@ internal sealed class PausePart(BenchmarkPlan plan, CancellationToken stop)
             let cells = Columns.Select(column => _results.Of(kind.Name, _load.Name, column.Value).FormatSpread())
             select cells.Prepend(kind.Name).ToArray();
         var text = $"""
+            {Markdown.Table(["server", .. Columns.Select(static column => column.Title)], rows)}
+
+            {plan.LoadSetup}
             {_load.Clients:N0} clients send puts for {_load.Seconds} s. A pause is a period in which no member acknowledges a write.
             The history is compacted every {CompactionInterval.TotalSeconds} s, because the store would otherwise exceed its quota of 8 GiB.
-
-            {Markdown.Table(["server", .. Columns.Select(static column => column.Title)], rows)}
             """;
         var pause = _results.Of(ServerKind.Raft, _load.Name, static one => one.LongestPauseMs).Highest;
         var target = TargetRow.AtMost(100, $"longest write pause during {_load.Seconds} s of full load", pause, "ms");

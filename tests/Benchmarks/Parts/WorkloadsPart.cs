@@ -26,9 +26,10 @@ internal sealed class WorkloadsPart(BenchmarkPlan plan, CancellationToken stop)
                 await MeasureFailuresAsync(kind);
         }
 
-        var text = new WorkloadTables(plan, _results).Write();
-        return new(new WorkloadTargets(_results).Evaluate(), text, _results.HasFailures)
+        var tables = new WorkloadTables(plan, _results);
+        return new(new WorkloadTargets(_results).Evaluate(), tables.Write(), _results.HasFailures)
         {
+            Details = tables.WriteDetails(),
             Headlines = [Throughput("linearizable gets/s, 64 clients", "get-64"), Throughput("puts/s, 64 clients", "put-64")],
         };
 

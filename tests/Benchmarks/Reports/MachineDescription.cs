@@ -2,8 +2,6 @@
 
 using System.Diagnostics;
 using System.Globalization;
-using System.Runtime.InteropServices;
-using Raft.Benchmarks.Loads;
 using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Reports;
@@ -13,33 +11,26 @@ internal static class MachineDescription
 {
     private const int Syncs = 300;
 
-    public static async Task<IReadOnlyList<string>> DescribeAsync(BenchmarkPlan plan, string commit, bool hasOwnLoad)
+    public static async Task<string> DescribeAsync(Part part, BenchmarkPlan plan, string commit)
     {
-        var lines = new List<string>
+        var builds = new List<string>();
+        foreach (var kind in plan.Servers.Where(static kind => kind.IsDurable))
         {
-            $"Machine: {Environment.ProcessorCount} cores ({Fact("/proc/cpuinfo", "model name")}), {MemoryGiB():0} GiB, "
-                + $"Linux {Fact("/proc/sys/kernel/osrelease")}",
-            $"Disk: {new DriveInfo(plan.Data.FullName).DriveFormat}; "
-                + $"appending and syncing 4 KiB takes {SyncMs(plan.Data):0.00} ms (median of {Syncs} syncs)",
-        };
-        foreach (var kind in plan.Servers)
-        {
-            lines.Add(kind.Name switch
+            builds.Add(kind.Name switch
             {
-                ServerKind.Raft => $"raft: commit {commit}, {RuntimeInformation.FrameworkDescription}",
-                ServerKind.Baseline => $"baseline: version {(await ReadVersionAsync(kind.Program.Path))[0]} of this server",
-                ServerKind.Etcd or ServerKind.NewerEtcd => $"{kind.Name}: {await EtcdVersionAsync(kind.Program.Path)}",
-                _ => $"{kind.Name}: ASP.NET Core gRPC with this server's settings, but without storage or replication",
+                ServerKind.Raft => $"commit {commit}",
+                ServerKind.Baseline => $"baseline {(await ReadVersionAsync(kind.Program.Path))[0]}",
+                _ => $"{kind.Name} {await EtcdVersionAsync(kind.Program.Path)}",
             });
         }
 
-        if (hasOwnLoad)
-            return lines;
-
-        var called = plan.Target == Target.All ? "all members round-robin (single-client workloads call the leader)" : "the leader";
-        lines.Add($"{plan.Keys:N0} keys with values of {KeySpace.ValueBytes} bytes");
-        lines.Add($"Clients call {called}, with {Connections.PerMember} connections per member");
-        return lines;
+        var rounds = plan.Rounds is { } count ? $" with `--rounds {count}`" : "";
+        var (cpu, kernel) = (Fact("/proc/cpuinfo", "model name"), Fact("/proc/sys/kernel/osrelease"));
+        var disk = $"{new DriveInfo(plan.Data.FullName).DriveFormat} with syncs of {SyncMs(plan.Data):0.00} ms";
+        return $"""
+            *Part `{ReportPage.NameOf(part)}`{rounds}: {string.Join(", ", builds)}.
+            {Environment.ProcessorCount} cores of {cpu}, {MemoryGiB():0} GiB, Linux {kernel}, {disk}.*
+            """;
     }
 
     private static async Task<string[]> ReadVersionAsync(string program)
@@ -50,13 +41,7 @@ internal static class MachineDescription
         return words;
     }
 
-    private static async Task<string> EtcdVersionAsync(string program)
-    {
-        var words = await ReadVersionAsync(program);
-        string Of(string what) =>
-            words.FirstOrDefault(line => line.StartsWith(what, StringComparison.Ordinal))?[what.Length..].Trim() ?? "?";
-        return $"{Of("etcd Version:")}, {Of("Go Version:")}";
-    }
+    private static async Task<string> EtcdVersionAsync(string program) => (await ReadVersionAsync(program))[0].Split(' ')[^1];
 
     private static string Fact(string file) => File.ReadAllText(file).Trim();
 

@@ -11,6 +11,11 @@ internal sealed record PartReport(IReadOnlyList<TargetRow> Targets, string Text,
     /// <summary>The rows for the table and the chart at the top of the page.</summary>
     public IReadOnlyList<Headline> Headlines { get; init; } = [];
 
+    /// <summary>Further tables, which are printed but not published.</summary>
+    public string Details { get; init; } = "";
+
+    public string Format(string setup) => $"{(HasFailures ? "**Requests failed during this measurement.**\n\n" : "")}{Text}\n\n{setup}";
+
     public string FormatTargets() => Markdown.Table(
         ["measurement", "target", "measured", "met"],
         from row in Targets

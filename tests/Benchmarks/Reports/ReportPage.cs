@@ -1,113 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Reports;
 
-/// <summary>Creates <c>docs/benchmarks.md</c>: the headlines, a section for each part, and the method and the hardware.</summary>
-internal static class ReportPage
+/// <summary>
+/// Updates <c>docs/benchmarks.md</c>. The page has a generated block for each part, and one for the headlines. Its headings, and the
+/// explanations around the blocks, are written by hand.
+/// </summary>
+internal sealed partial class ReportPage(string text)
 {
-    private const string HeadlinesTitle = "At a glance";
-    private const string MethodTitle = "Method and hardware";
+    private const string Headlines = "headlines";
 
-    private static readonly (Part Part, string Title)[] Sections =
-    [
-        (Part.Workloads, "Workloads"),
-        (Part.Store, "Large values"),
-        (Part.Lists, "Lists"),
-        (Part.Growth, "Ten times the data"),
-        (Part.Tenants, "A busy and a quiet user"),
-        (Part.ControlPlane, "A large control plane"),
-        (Part.Fleets, "Fleets of agents and nodes"),
-        (Part.Endurance, "The life of a very large store"),
-        (Part.Migration, "Moving from etcd"),
-        (Part.Disk, "Disk usage"),
-        (Part.Large, "Large data set"),
-        (Part.Pause, "Write pauses"),
-    ];
+    public string Text => text;
 
-    /// <summary>Replaces the results and the setup of one part, and keeps those of the other parts.</summary>
-    /// <param name="page">The previous page, or an empty string.</param>
-    /// <param name="setup">Facts about the machine and the servers.</param>
-    public static string Update(string page, Part part, PartReport report, IEnumerable<string> setup)
+    public static string NameOf(Part part) => JsonNamingPolicy.KebabCaseLower.ConvertName(part.ToString());
+
+    /// <exception cref="ArgumentException">The page lacks a block that the part needs.</exception>
+    public void RequireBlocksOf(Part part) => _ = (Find(NameOf(part)), Find(Headlines));
+
+    /// <summary>Replaces the results of one part, and keeps those of the others.</summary>
+    /// <param name="setup">A paragraph about the builds and the machine.</param>
+    public ReportPage Update(Part part, PartReport report, string setup) =>
+        Replace(Headlines, ListHeadlines(NameOf(part), report)).Replace(NameOf(part), report.Format(setup));
+
+    public string DrawChart() => LeadChart.Draw([.. HeadlineRows.Select(static row => (row[0], Figure.Parse(row[3])))]);
+
+    private IEnumerable<string[]> HeadlineRows => Markdown.ParseRows(Find(Headlines).Value);
+
+    private string ListHeadlines(string part, PartReport report)
     {
-        var results = report.HasFailures ? $"**Requests failed during this measurement.**\n\n{report.Text}" : report.Text;
-        var texts =
-            from section in Sections
-            let text = section.Part == part ? results : FindSection(page, section.Title)
-            where text.Length > 0
-            select $"## {section.Title}\n\n{text}";
-        return $"""
-            # Benchmarks
-
-            <!-- `make bench` generates this file. Do not edit it. -->
-
-            ## {HeadlinesTitle}
-
-            The lead says how many times better this server (raft) is than etcd. **Below 1, it is behind.**
-            It compares results of the same round, so it can differ from the quotient of the two medians.
-
-            {UpdateHeadlines(FindSection(page, HeadlinesTitle), part, report)}
-
-            ![The lead over etcd in each row of the table](benchmarks.svg)
-
-            In the following sections, a ratio divides this server's result by another one. Higher is better for throughput, and lower
-            for everything else. [Method and hardware](#method-and-hardware) names the builds of each part, including the *baseline*, and
-            [Performance](explanation/performance.md) explains the results.
-
-            {string.Join("\n\n", texts)}
-
-            ## {MethodTitle}
-
-            All clusters have three members, which share the machine with the load generator and sync their writes to disk. The servers run
-            in alternating rounds with their default settings, except for a quota of 8 GiB. Ratios compare results of the same round. Values
-            are medians across rounds, with the minimum and maximum in parentheses. Server CPU is the CPU time per request, summed over all
-            members. Figures are rounded to three significant digits, or to two below 1.
-            In the sections, a ratio without a range is from one round, or is equal in all rounds.
-
-            `make bench PART=NAME` measures one part of this page: `store`, `lists`, `growth`, `tenants`, `control-plane`, `fleets`,
-            `endurance`, `migration`, `workloads`, `disk`, `large` or `pause`.
-
-            {UpdateSetup(FindSection(page, MethodTitle), NameOf(part), setup)}
-
-            """;
-    }
-
-    public static string DrawChart(string page) => LeadChart.Draw(
-        [.. Markdown.ParseRows(FindSection(page, HeadlinesTitle)).Select(static row => (row[0], Figure.Parse(row[3].Split(' ')[0])))]);
-
-    private static string UpdateHeadlines(string section, Part part, PartReport report)
-    {
-        var rows = Sections.SelectMany(source =>
+        var rows = Block().Matches(text).SelectMany(block =>
         {
-            var link = $"[{NameOf(source.Part)}](#{source.Title.ToLowerInvariant().Replace(' ', '-')})";
-            return source.Part != part
-                ? Markdown.ParseRows(section).Where(row => row[^1] == link)
+            var heading = text[..block.Index].Split("\n## ")[^1].Split('\n')[0];
+            var name = block.Groups["name"].Value;
+            var link = $"[{name}](#{heading.ToLowerInvariant().Replace(' ', '-')})";
+            return name != part
+                ? HeadlineRows.Where(row => row[^1] == link)
                 : from row in report.Headlines
-                  where row.Lead.Median is > 0 and < double.PositiveInfinity
-                  select new[] { row.Title, row.Raft.FormatMedian(), row.Etcd.FormatMedian(), row.Lead.FormatSpread(), link };
+                  where row.Lead is > 0 and < double.PositiveInfinity
+                  select new[] { row.Title, row.Raft.FormatMedian(), row.Etcd.FormatMedian(), Figure.Format(row.Lead), link };
         });
         return Markdown.Table(["measurement", ServerKind.Raft, ServerKind.Etcd, "lead", "part"], rows);
     }
 
-    private static string NameOf(Part part) => JsonNamingPolicy.KebabCaseLower.ConvertName(part.ToString());
-
-    /// <summary>Lists each fact once, with the parts to which it applies, because the parts can run on different machines.</summary>
-    private static string UpdateSetup(string section, string part, IEnumerable<string> setup)
+    private ReportPage Replace(string name, string content)
     {
-        var kept =
-            from row in Markdown.ParseRows(section)
-            from other in row[1].Split(", ")
-            where other != part
-            select (Fact: row[0], Part: other);
-        var rows = kept.Concat(setup.Select(fact => (Fact: fact, Part: part)))
-            .GroupBy(static one => one.Fact, static one => one.Part)
-            .OrderBy(static parts => parts.Key, StringComparer.Ordinal)
-            .Select(static parts => new[] { parts.Key, string.Join(", ", parts.Order(StringComparer.Ordinal)) });
-        return Markdown.Table(["setup", "parts"], rows);
+        var old = Find(name);
+        return new($"{text[..old.Index]}\n{content}\n\n{text[(old.Index + old.Length)..]}");
     }
 
-    private static string FindSection(string page, string title) =>
-        page.Split($"\n## {title}\n") is [_, var rest] ? rest.Split("\n## ")[0].Trim() : "";
+    private Group Find(string name) => Block().Matches(text).FirstOrDefault(block => block.Groups["name"].Value == name)?.Groups["content"]
+        ?? throw new ArgumentException($"the report lacks the lines '<!-- generated: {name} -->' and '<!-- end -->'; add them");
+
+    [GeneratedRegex(@"(?ms)^<!-- generated: (?<name>[a-z-]+) -->\n(?<content>.*?)^<!-- end -->$")]
+    private static partial Regex Block();
 }

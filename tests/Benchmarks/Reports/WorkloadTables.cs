@@ -30,7 +30,20 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
     private IEnumerable<string> ComparedServers =>
         plan.Servers.Select(static kind => kind.Name).Except([ServerKind.Raft, ServerKind.Ceiling]);
 
+    private string[] DurableServers => [.. plan.Servers.Where(static kind => kind.IsDurable).Select(static kind => kind.Name)];
+
     public string Write() => $"""
+        {Summarize()}
+
+        Cells with several values list {string.Join(" / ", DurableServers)}. Memory is the highest resident size of a member.
+        {plan.LoadSetup}
+        A single client calls the leader. Each round starts a new cluster, and warms it up with {LoadList.PreparationRequests:N0} requests.
+        Reads run before writes, and the history is not compacted, so a faster server accumulates more of it.
+
+        {ListMoments(DurableServers)}
+        """;
+
+    public string WriteDetails() => $"""
         {string.Join("\n\n", ComparedServers.Select(Compare))}
 
         ### Absolute values
@@ -42,17 +55,23 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
 
         {ListDetails()}
 
-        ### Startup and failure recovery
 
-        {ListMoments([.. plan.Servers.Where(static kind => kind.IsDurable).Select(static kind => kind.Name)])}
-
-        ### Procedure
-
-        Each round starts a new cluster, writes the keys and warms up the caches with {LoadList.PreparationRequests:N0} mixed requests.
-        Read workloads run before write workloads, so that all servers read the same amount of data. The history is not compacted, so a
-        faster server accumulates more of it. Each workload also runs for up to 1 s before its measurement starts. The long workloads, the
-        short workloads and the failure tests use separate clusters.
         """;
+
+    private string Summarize() => Markdown.Table(
+        ["workload", "clients", "rounds", "requests/s", "ratio to etcd", "p99 (ms)", "server CPU (µs)", "memory (MiB)"],
+        from load in plan.Loads
+        let seconds = results.Of(ServerKind.Raft, load.Name, static one => one.Resources.Time.TotalSeconds)
+        where seconds.Rounds > 0
+        select (string[])
+        [
+            load.Title, $"{load.Clients}", $"{seconds.Rounds} × {seconds.Median:0.#} s", Medians(load, static one => one.PerSecond),
+            results.RatioTo(ServerKind.Etcd, load.Name, static one => one.PerSecond).FormatSpread(), Medians(load, static one => one.P99Ms),
+            Medians(load, static one => one.ServerCpuUs), Medians(load, static one => one.ResidentMiB),
+        ]);
+
+    private string Medians(Load load, Func<Measurement, double> value) =>
+        string.Join(" / ", DurableServers.Select(server => results.Of(server, load.Name, value).FormatMedian()));
 
     private string Compare(string other) => $"### Ratios: raft / {other}\n\n" + Markdown.Table(
         ["workload", "clients", "rounds", .. Ratios.Select(static ratio => ratio.Title)],
