@@ -10,9 +10,16 @@ internal static class CtlCommand
 {
     private static readonly (string Variable, string File)[] Files = [("CACERT", "ca.crt"), ("CERT", "tls.crt"), ("KEY", "tls.key")];
 
+    private static readonly Option<string> Member = new("--member")
+    {
+        Description = "The member's pod, such as sample-2, even if it is sick. Default: the leader, or another member that serves.",
+    };
+
     public static Command Create(string[] arguments) =>
-        new Command("ctl", "Run etcdctl with the arguments after --, connected to a member.") { Flags.Cluster, MemberTunnel.SecretFlag }
-            .Running(call => RunAsync(call, arguments));
+        new Command("ctl", "Run etcdctl with the arguments after --, connected to a member.")
+        {
+            Flags.Cluster, Member, MemberTunnel.SecretFlag,
+        }.Running(call => RunAsync(call, arguments));
 
     private static async Task RunAsync(Invocation call, string[] arguments)
     {
@@ -20,7 +27,10 @@ internal static class CtlCommand
             throw new PluginException("give the arguments for etcdctl after --, as in: kubectl raft ctl -- member list");
 
         var asksForStatus = arguments.SkipWhile(word => word != "endpoint").Contains("status");
-        using var tunnel = await MemberTunnel.OpenAsync(call, await call.GetClusterAsync(), acceptsLearner: asksForStatus);
+        var cluster = await call.GetClusterAsync();
+        using var tunnel = await (call.Get(Member) is { } pod
+            ? MemberTunnel.OpenAsync(call, cluster, pod)
+            : MemberTunnel.OpenAsync(call, cluster, acceptsLearner: asksForStatus));
         var start = new ProcessStartInfo("etcdctl", arguments);
         using var relay = tunnel.Credentials is null ? null : new TlsRelay(tunnel, call.Stop);
         start.Environment["ETCDCTL_ENDPOINTS"] = $"{(relay is null ? "http" : "https")}://127.0.0.1:{relay?.Port ?? tunnel.Forward.Port}";

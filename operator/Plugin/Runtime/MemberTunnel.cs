@@ -44,8 +44,7 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
     {
         Invocation.RequireAwake(cluster);
         var secret = await ReadSecretAsync(call, cluster);
-        var pods = new Queue<string>(Enumerable.Range(0, cluster.Spec.Replicas).Select(ClusterNames.Of(cluster).Pod)
-            .Union((cluster.Status.Members ?? []).Select(member => member.Name)).OrderBy(pod => pod != cluster.Status.Leader));
+        var pods = new Queue<string>(PodsOf(cluster).OrderBy(pod => pod != cluster.Status.Leader));
         using var found = CancellationTokenSource.CreateLinkedTokenSource(call.Stop);
         List<Task<MemberTunnel>> attempts = [];
         while (!attempts.Exists(IsServing) && (pods.Count > 0 || attempts.Exists(one => !one.IsCompleted)))
@@ -80,6 +79,15 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
             Result.Probe: MemberProbe.Initialized { Status: { Leader: not null, IsLearner: false } report } member,
         }
         && !report.Ailments.ContainsKey(member.MemberId);
+    }
+
+    /// <summary>Connects to one member, in any state.</summary>
+    public static async Task<MemberTunnel> OpenAsync(Invocation call, RaftCluster cluster, string pod)
+    {
+        Invocation.RequireAwake(cluster);
+        return PodsOf(cluster).Contains(pod)
+            ? await OpenAsync(call, cluster, await ReadSecretAsync(call, cluster), pod, Timeout, call.Stop)
+            : throw new PluginException($"{pod} is not a member of {cluster.Name()}; use one of {string.Join(", ", PodsOf(cluster))}");
     }
 
     /// <exception cref="PluginException">The member cannot be reached in time.</exception>
@@ -139,6 +147,9 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
         Client.Dispose();
         Forward.Dispose();
     }
+
+    private static IEnumerable<string> PodsOf(RaftCluster cluster) => Enumerable.Range(0, cluster.Spec.Replicas)
+        .Select(ClusterNames.Of(cluster).Pod).Union((cluster.Status.Members ?? []).Select(member => member.Name));
 
     private static TlsCredentials? CredentialsIn(V1Secret? secret) =>
         UserSecret.Text(secret, "ca.crt") is null ? null : TlsCredentials.Parse(secret!.Data);

@@ -25,6 +25,22 @@ public sealed class UsingPlugin(EndToEndEnvironment environment) : RunningCluste
     }
 
     [Fact]
+    public async Task Etcdctl_reaches_each_member_by_its_name()
+    {
+        var ids = new HashSet<string>();
+        for (var ordinal = 0; ordinal < 3; ordinal++)
+        {
+            var pod = $"{Cluster.Name}-{ordinal}";
+            var status = await Cluster.PluginAsync("ctl", "--member", pod, "--", "endpoint", "status", "-w", "fields");
+            ids.Add(status.Split('\n').Single(line => line.Contains("MemberID", StringComparison.Ordinal)));
+        }
+
+        Assert.Equal(3, ids.Count);
+        var error = await Assert.ThrowsAnyAsync<Exception>(() => Cluster.PluginAsync("ctl", "--member", "other-0", "--", "get", "key"));
+        Assert.Contains($"use one of {Cluster.Name}-0", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Data_survives_a_restart_and_a_replacement_and_is_not_in_a_report()
     {
         const string Value = "confidential [value]";
