@@ -31,7 +31,7 @@ public class RaftRoleSpec
     [Required]
     public LocalReference ClusterRef { get; set; } = new();
 
-    [Description("Name in the cluster. Default: the name of this resource, with a unique suffix for an issued certificate.")]
+    [Description("Name in the cluster. Default: the name of this resource. Only a RaftUser with an issued certificate adds a suffix.")]
     [Pattern("^[A-Za-z0-9][A-Za-z0-9_.@-]{0,63}$")]
     public string? Name { get; set; }
 

@@ -45,7 +45,7 @@ spec:
                   description: RaftCluster to which this resource applies. Changing it ends the access to the previous cluster.
                 name:
                   type: string
-                  description: 'Name in the cluster. Default: the name of this resource, with a unique suffix for an issued certificate.'
+                  description: 'Name in the cluster. Default: the name of this resource. Only a RaftUser with an issued certificate adds a suffix.'
                   pattern: ^[A-Za-z0-9][A-Za-z0-9_.@-]{0,63}$
                 permissions:
                   type: array
