@@ -58,10 +58,8 @@ internal sealed partial class ReferencePage(string name)
 
     private static string Format(string name, string[] cells) => $"| `{name}` | {string.Join(" | ", cells.Select(cell => cell.Trim()))} |";
 
-    /// <summary>
-    /// Matches a generated row. A name with an ellipsis covers several messages; such rows are handwritten and do not match.
-    /// </summary>
-    [GeneratedRegex(@"^\| `(?<name>[^`…]+)` \| (?<cells>.*) \|$")]
+    /// <summary>Matches a generated row.</summary>
+    [GeneratedRegex(@"^\| `(?<name>[^`]+)` \| (?<cells>.*) \|$")]
     private static partial Regex Row();
 
     /// <summary>Matches a cell separator, but not an escaped vertical bar within a cell.</summary>

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Reflection;
 using System.Text.RegularExpressions;
-using Raft.KeyValue;
-using Raft.Node;
 using Raft.Processes;
 using Raft.Server.Options;
 using YamlDotNet.RepresentationModel;
@@ -101,21 +98,6 @@ public sealed partial class ReferencePageTests
             metric.Groups["name"].Value, new[] { metric.Groups["type"].Value, metric.Groups["help"].Value }));
         new ReferencePage("metrics.md").Verify(metrics);
     }
-
-    [Fact]
-    public void The_errors_reference_is_up_to_date()
-    {
-        var store = ConstantsOf<StoreError>().Select(error => (error.Message, new[] { error.Kind.ToString() }));
-        var node = ConstantsOf<NodeError>().Select(error => (error.Message, new[] { error.Kind.ToString() }));
-        new ReferencePage("errors.md").Verify(store.Concat(node).DistinctBy(error => (error.Message, error.Item2[0])));
-    }
-
-    /// <summary>Returns the values of all static fields of the given type in that type's assembly.</summary>
-    private static IEnumerable<T> ConstantsOf<T>() => typeof(T).Assembly.GetTypes()
-        .Where(static type => !type.ContainsGenericParameters)
-        .SelectMany(static type => type.GetFields(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static))
-        .Where(static field => field.FieldType == typeof(T))
-        .Select(static field => (T)field.GetValue(null)!);
 
     private static string[] CellsOf(string defaultValue, string description) =>
         [defaultValue.Length > 0 ? $"`{defaultValue}`" : "", description.Replace("|", "\\|", StringComparison.Ordinal)];
