@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test test-servers test-all test-extended quick scenarios-update docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim check lab exercise robustness soak differential bench bench-backup images charts package test-packages crds lint audit
+.PHONY: help build up down run test test-servers test-all test-extended quick scenarios-update docs docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim check lab exercise robustness soak differential bench bench-backup images charts package test-packages crds lint audit
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -54,7 +54,10 @@ quick: test ## the same as `make test`
 scenarios-update: ## rewrite the expected output in tests/Scenarios after changing the consensus core
 	@UPDATE_SCENARIOS=1 tests/run.sh --quick Consensus -- -class Raft.Consensus.Tests.ScenarioTests
 
-docs-update: ## update the tables in docs/reference after changing flags, fields, metrics or errors
+docs: ## build the manual as a site with search and the lab, and serve it on localhost (PORT=8000; SERVE=0 only builds artifacts/site)
+	@docs/site/build.sh $(if $(filter 0,$(SERVE)),,--serve)
+
+docs-update: ## update the tables in docs/reference after changing flags, fields or metrics
 	@UPDATE_DOCS=1 tests/run.sh --quick ReferencePages
 
 e2e: ## run the end-to-end tests on Kubernetes (QUICK=1 runs the core scenarios; FILTER=Scaling selects tests; STORE=raft as for `make up`)
@@ -102,7 +105,7 @@ soak: ## let clients come and go for MINUTES=60, and check that nothing in a mem
 differential: ## compare responses to random requests against etcd (SEQUENCES=5000 SEED=1, SEED=17 replays one sequence)
 	@tests/Integration/Differential/run.sh --sequences $(or $(SEQUENCES),$(if $(SEED),1,500)) --seed $(or $(SEED),1)
 
-bench: ## compare performance with etcd, and rewrite docs/benchmarks.md (QUICK=1 takes three minutes; PART=store, lists, growth, tenants, control-plane, fleets, endurance, disk, large or pause; BASELINE=other-build; MICRO=1)
+bench: ## compare performance with etcd, and update docs/benchmarks.md (QUICK=1 takes three minutes; PART=store, lists, growth, tenants, control-plane, fleets, endurance, disk, large or pause; BASELINE=other-build; MICRO=1)
 	@tests/Benchmarks/run.sh $(if $(MICRO),micro) $(if $(QUICK),--quick) $(if $(KEYS),--keys $(KEYS)) \
 		$(if $(PART),--part $(PART)) $(if $(BASELINE),--baseline '$(BASELINE)')
 

@@ -37,7 +37,7 @@ for group in "$@"; do
       [ "$(uname -m)" != x86_64 ] || cache_tool etcd3
       ;;
     Agent:releases) tests/build-releases.sh programs ;;
-    Lab:extras) datastore/Simulation/Lab/build.sh ;;
+    Lab:extras) datastore/Simulation/Lab/build.sh; docs/site/build.sh ;;
     Operator:programs)
       operator/deploy/etcd.sh
       operator/deploy/cluster/plain/install-kubernetes.sh --binaries

@@ -104,6 +104,8 @@ usable_actionlint() { actionlint -version > /dev/null 2>&1; }
 
 usable_cosign() { [[ $(cosign version 2>&1) =~ GitVersion:\ +v?3 ]]; }
 
+usable_mdbook() { [[ $(mdbook --version 2> /dev/null) == *v0.5.* ]]; }
+
 usable_syft() { command -v syft > /dev/null; }
 
 need_kubernetes_tools() {
@@ -132,6 +134,7 @@ package_of() {
     etcd3) echo etcd=3.4.16 ;; # the oldest source of a standby; only for x86-64
     actionlint) echo actionlint=1.7.12 ;;
     cosign) echo cosign=3.0.4 ;;
+    mdbook) echo mdbook=0.5.2 ;;
     syft) echo syft=1.44.0 ;;
   esac
 }
@@ -145,6 +148,7 @@ instructions_for() {
     minio) echo https://github.com/minio/minio ;;
     actionlint) echo https://github.com/rhysd/actionlint/blob/main/docs/install.md ;;
     cosign) echo https://github.com/sigstore/cosign ;;
+    mdbook) echo https://rust-lang.github.io/mdBook/guide/installation.html ;;
     syft) echo https://github.com/anchore/syft ;;
     micromamba) echo https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html ;;
   esac

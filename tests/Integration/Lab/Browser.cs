@@ -36,15 +36,19 @@ public sealed class Browser : IAsyncLifetime
     /// <param name="fragment">The URL fragment, including the leading <c>#</c>.</param>
     /// <param name="scheme">The preferred color scheme.</param>
     /// <param name="width">The viewport width in pixels. A narrow viewport also gets the height of a phone screen.</param>
-    internal async Task<OpenPage> OpenFileAsync(string file, string fragment = "", ColorScheme scheme = ColorScheme.Light, int width = 1400)
+    internal Task<OpenPage> OpenFileAsync(string file, string fragment = "", ColorScheme scheme = ColorScheme.Light, int width = 1400) =>
+        OpenAsync(new Uri(file).AbsoluteUri + fragment, scheme, width);
+
+    /// <summary>Opens an address, from whose server the page may load further files.</summary>
+    internal async Task<OpenPage> OpenAsync(string address, ColorScheme scheme = ColorScheme.Light, int width = 1400)
     {
         var context = await _browser!.NewContextAsync(new BrowserNewContextOptions
         {
             ViewportSize = new ViewportSize { Width = width, Height = width < 500 ? 844 : 900 },
             ColorScheme = scheme,
         });
-        var open = new OpenPage(await context.NewPageAsync());
-        await open.Page.GotoAsync(new Uri(file).AbsoluteUri + fragment);
+        var open = new OpenPage(await context.NewPageAsync(), new Uri(address).GetLeftPart(UriPartial.Authority) + "/");
+        await open.Page.GotoAsync(address);
         return open;
     }
 
@@ -63,14 +67,14 @@ public sealed class Browser : IAsyncLifetime
         ?? throw new FileNotFoundException($"no browser found on PATH; install one of {string.Join(", ", Names)}");
 }
 
-/// <summary>An open page that records errors, warnings and network requests as problems.</summary>
+/// <summary>An open page that records errors, warnings and requests to other origins as problems.</summary>
 internal sealed class OpenPage : IAsyncDisposable
 {
-    private static readonly string[] LocalSchemes = ["file:", "data:", "blob:"];
     private readonly List<string> _problems = [];
 
-    public OpenPage(IPage page)
+    public OpenPage(IPage page, string origin)
     {
+        string[] local = [origin, "data:", "blob:"];
         Page = page;
         page.Console += (_, message) =>
         {
@@ -80,7 +84,7 @@ internal sealed class OpenPage : IAsyncDisposable
         page.PageError += (_, error) => _problems.Add(error);
         page.Request += (_, request) =>
         {
-            if (!Array.Exists(LocalSchemes, scheme => request.Url.StartsWith(scheme, StringComparison.Ordinal)))
+            if (!Array.Exists(local, start => request.Url.StartsWith(start, StringComparison.Ordinal)))
                 _problems.Add($"requests {request.Url}");
         };
     }
