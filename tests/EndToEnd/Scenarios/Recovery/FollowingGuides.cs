@@ -69,7 +69,7 @@ public sealed class FollowingGuides(SampleCluster shared) : RecoveryScenario(sha
     public async Task The_migration_guide_moves_all_writes_from_etcd()
     {
         await using var etcd = await SourceEtcd.StartAsync(Kubernetes);
-        var guide = new Guide(Environment, "migrate-from-etcd") { Variables = { ["SOURCE_URL"] = etcd.Url } };
+        var guide = new Guide(Environment, "mirror-etcd") { Variables = { ["SOURCE_URL"] = etcd.Url } };
         var (migrated, imported) = (Track("migrated"), Track("imported"));
         var writes = new ConcurrentDictionary<string, string>();
         await using (var client = new WritingClient("etcd", () => [etcd.Connection], writes))
@@ -87,7 +87,7 @@ public sealed class FollowingGuides(SampleCluster shared) : RecoveryScenario(sha
         await Command.RunAsync("etcdctl", ["snapshot", "status", Path.Combine(guide.Folder, "snapshot.db")]);
 
         await (await CreateSwiftStoreAsync()).WriteAsync("etcd/snapshot.db", await etcd.SaveSnapshotAsync());
-        await guide.RunAsync("Restore a snapshot file");
+        await new Guide(Environment, "migrate-from-etcd").RunAsync("Restore a snapshot file");
         await AssertContainsAsync("guide: use the imported snapshot", imported, 3, writes);
     }
 }

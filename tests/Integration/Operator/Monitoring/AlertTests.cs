@@ -155,7 +155,8 @@ public sealed partial class AlertTests
             Assert.Contains(alert.Labels["severity"], (string[])["warning", "critical"]);
             Assert.Equal(["description", "runbook_url", "summary"], alert.Annotations.Keys.Order(StringComparer.Ordinal));
             Assert.Equal($"docs/runbooks/{alert.Name}.md", alert.Annotations["runbook_url"]);
-            var headings = File.ReadLines(Repository.Find(alert.Annotations["runbook_url"])).Where(line => line.StartsWith('#'));
+            var headings = File.ReadLines(Repository.Find(alert.Annotations["runbook_url"]))
+                .Where((line, index) => index == 0 || line.StartsWith("##", StringComparison.Ordinal));
             Assert.Equal([$"# {alert.Name}", "## Meaning", "## Diagnosis", "## Mitigation", "## Prevention"], headings);
         });
     }

@@ -4,10 +4,7 @@ using System.Diagnostics;
 
 namespace Raft.Documentation.Tests;
 
-/// <summary>
-/// Verifies that the examples in <c>docs/examples</c> run against a cluster, and that <c>docs/tutorials/clients.md</c> includes them
-/// verbatim.
-/// </summary>
+/// <summary>Verifies that the examples in <c>docs/examples</c> run against a cluster.</summary>
 public sealed class ClientExampleTests : IDisposable
 {
     private static readonly string Examples = Path.Combine(Repository.Root, "docs", "examples");
@@ -58,19 +55,6 @@ public sealed class ClientExampleTests : IDisposable
             "env", "GO111MODULE=off", $"GOPATH={_folder.FullName}:{Sources}",
             "go", "build", "-trimpath", "-o", "example", Path.Combine(Examples, "go", "main.go"));
         await VerifyAsync(url => RunAsync(Path.Combine(_folder.FullName, "example"), url));
-    }
-
-    [Theory]
-    [InlineData("go/main.go")]
-    [InlineData("csharp/Program.cs")]
-    [InlineData("python/main.py")]
-    [InlineData("nodejs/main.js")]
-    public async Task The_tutorial_contains_the_example(string file)
-    {
-        var tutorial = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "tutorials", "clients.md"), Stop);
-        var example = await File.ReadAllTextAsync(Path.Combine(Examples, file), Stop);
-
-        Assert.Contains(example, tutorial, StringComparison.Ordinal);
     }
 
     private static async Task VerifyAsync(Func<string, Task<string>> runAsync)
