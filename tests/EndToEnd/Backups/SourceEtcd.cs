@@ -35,7 +35,18 @@ internal sealed class SourceEtcd : IAsyncDisposable
     {
         var address = await kubernetes.Machine.GetHostAddressAsync();
         var program = await Command.RunAsync(Path.Combine(kubernetes.Repository, "operator/deploy/etcd.sh"), []);
-        return new SourceEtcd(program.Trim(), address.ToString(), new PodDialer(kubernetes.Client, forward: false));
+        var etcd = new SourceEtcd(program.Trim(), address.ToString(), new PodDialer(kubernetes.Client, forward: false));
+        try
+        {
+            // etcdctl waits for the connection, and then for a leader.
+            await Command.RunAsync("etcdctl", ["--endpoints", etcd.Url, "--dial-timeout=1m", "--command-timeout=1m", "get", "ready"]);
+            return etcd;
+        }
+        catch
+        {
+            await etcd.DisposeAsync();
+            throw;
+        }
     }
 
     public async Task<byte[]> SaveSnapshotAsync()
