@@ -7,7 +7,7 @@ namespace Raft.Architecture.Tests.Documents;
 public sealed partial class ManualTests
 {
     /// <summary>As <c>wc -w</c> counts them. Lower this limit when you shorten the manual; never raise it.</summary>
-    private const int WordsMax = 90_000;
+    private const int WordsMax = 88_500;
 
     private static IEnumerable<FileInfo> Pages => SourceTree.Files("docs", "*.md");
 
