@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue.Ports;
+using Raft.Storage.Disk;
 using Raft.Storage.Rocks;
 
 namespace Raft.Storage.Ordered;
@@ -40,12 +41,19 @@ internal sealed class Generation
     public long? FileBytes { get; private set; }
 
     /// <exception cref="StoreException">RocksDB cannot open the files.</exception>
-    public static Generation Open(string path, RocksSettings settings, StoreDamage damage, bool create)
+    public static Generation Open(string path, RocksSettings settings, SpaceWait? spaceWait, StoreDamage damage, bool create)
     {
         try
         {
             settings.SetCreate(create);
-            return new(RocksDatabase.Open(path, settings.Keys, settings.Values), path, damage);
+            var database = RocksDatabase.Open(path, settings.Keys, settings.Values);
+            database.SpaceWait = spaceWait;
+            if (spaceWait is not null) // only then are merges limited
+            {
+                DividedRanges.DivideExisting(database);
+            }
+
+            return new(database, path, damage);
         }
         catch (RocksException error) when (error.IsNewerFormat)
         {

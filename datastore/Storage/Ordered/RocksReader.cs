@@ -64,8 +64,9 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
     private readonly Generation _generation;
     private readonly BoundedReadOptions? _bound;
     private nint _handle;
-    private readonly (long, long) _skippedBefore = PerformanceCounters.Skipped;
-    private readonly int _thread = Environment.CurrentManagedThreadId;
+    private readonly bool _readsKeys;
+    private SkipMeter _skips = new();
+    private byte[] _soughtKey = [];
     private bool _isValid;
 
     // A scan reads each value more than once, so the cursor caches its address until the next move.
@@ -81,10 +82,11 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
         _generation = generation;
         _bound = end is null ? null : new BoundedReadOptions(snapshot, end);
         var database = generation.Database;
+        _readsKeys = family is null;
         _handle = _bound is null ? database.OpenIterator(snapshot, family ?? database.DefaultFamily) : database.OpenIterator(_bound);
     }
 
-    public long SkippedEntries => PerformanceCounters.GetSkippedSince(_skippedBefore);
+    public long SkippedEntries => _skips.Deleted + _skips.HiddenInFiles;
 
     public ReadOnlySpan<byte> Key
     {
@@ -112,18 +114,21 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
 
     public bool SeekAtOrAfter(ReadOnlySpan<byte> key)
     {
-        fixed (byte* pointer = key)
+        _soughtKey = key.ToArray();
+        _skips.BeginMove();
+        fixed (byte* pointer = _soughtKey)
         {
             NativeRocks.SeekAtOrAfter(Handle(), pointer, (nuint)key.Length);
         }
 
-        return UpdateValidity();
+        return EndMove();
     }
 
     public bool MoveNext()
     {
+        _skips.BeginMove();
         NativeRocks.Next(ValidHandle());
-        return UpdateValidity();
+        return EndMove();
     }
 
     public void Dispose()
@@ -133,7 +138,7 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
             NativeRocks.DestroyIterator(_handle);
             _handle = 0;
             _bound?.Dispose();
-            _generation.Purge.AddSkipped(_thread == Environment.CurrentManagedThreadId ? SkippedEntries : 0);
+            _generation.Purge.AddSkipped(_skips.Deleted);
             _generation.Release();
         }
     }
@@ -149,6 +154,18 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
     /// </summary>
     private nint ValidHandle() =>
         _isValid ? Handle() : throw new InvalidOperationException("The cursor is not positioned on a key.");
+
+    private bool EndMove()
+    {
+        var hidden = _skips.EndMove();
+        var isValid = UpdateValidity();
+        if (hidden > 0 && _readsKeys)
+        {
+            _generation.Purge.AddHidden(hidden, _soughtKey, isValid ? Key : _bound is null ? default : _bound.End);
+        }
+
+        return isValid;
+    }
 
     private bool UpdateValidity()
     {

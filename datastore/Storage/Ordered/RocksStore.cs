@@ -38,6 +38,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private readonly StoreSize _size = new();
     private readonly Lock _opening = new();
     private Generation _current;
+    private Task _purge = Task.CompletedTask;
     private ulong _number;
     private int _snapshots;
     private bool _disposed;
@@ -45,6 +46,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private volatile bool _mayStall;
     private volatile bool _mayRunOut;
     private volatile bool _compresses;
+    private volatile bool _isStopping;
     private bool _hasWrittenRanges;
 
     private RocksStore(
@@ -52,6 +54,9 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     {
         (_path, _staging, _options, _settings, _current, _number, Damage) = (path, staging, options, settings, current, number, damage);
     }
+
+    /// <inheritdoc cref="RocksDatabase.IsAnyOpen"/>
+    public static bool IsAnyOpen => RocksDatabase.IsAnyOpen;
 
     public StoreDamage Damage { get; }
 
@@ -62,7 +67,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     public bool Compresses => _compresses || Volatile.Read(ref _current).WasCompressed;
 
-    public bool HasRangeDeletions => _hasWrittenRanges || _current.Database.HasRangeDeletions;
+    public bool HasRangeDeletions => _hasWrittenRanges || _current.Database.FamiliesWithRangeDeletions.Any();
 
     public bool MayStall
     {
@@ -162,8 +167,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         var settings = new RocksSettings(options);
         settings.Files.LimitMerges(options.SpaceWait is null ? long.MaxValue : 0);
         var damage = new StoreDamage(path);
-        var current = Generation.Open(Path.Combine(path, name), settings, damage, create: isNew);
-        current.Database.SpaceWait = options.SpaceWait;
+        var current = Generation.Open(Path.Combine(path, name), settings, options.SpaceWait, damage, create: isNew);
         damage.Recheck(current.Database);
         if (isNew)
         {
@@ -259,7 +263,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     public Task ReclaimAsync(long sweptBytes) => RunInBackground(generation =>
     {
         var database = generation.Database;
-        database.WaitForOldSnapshots(_options.OldViewTimeout); // a merge would keep their data
+        WaitForOldViews(generation); // a merge would keep their data
         _options.SpaceWait.Run(generation, Flush);
         database.SuggestMerge(database.DefaultFamily, IOrderedStore.HistoryKeyspace);
         if (database.ValueFamily is { } values && sweptBytes >= generation.Measure().Total / 4)
@@ -271,6 +275,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     /// <summary>Rewrites the store to reclaim the disk space of deleted data. Reads and writes continue in the meantime.</summary>
     /// <returns>False if a view outlasted <see cref="StoreOptions.OldViewTimeout"/> and may have retained deleted data.</returns>
     /// <exception cref="StoreException">The disk is full or has failed.</exception>
+    /// <exception cref="OperationCanceledException"><see cref="CancelRewrites"/> has been called.</exception>
     public Task<bool> DefragmentAsync() =>
         RewriteAsync(static database => database.TryCompact(database.DefaultFamily) & TryCompactValues(database)); // either can free space
 
@@ -281,7 +286,9 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     /// <summary>Like <see cref="DefragmentAsync()"/>, but only for large values.</summary>
     public Task<bool> DefragmentValuesAsync() => RewriteAsync(TryCompactValues);
 
-    /// <summary>Adapts the store to the free space. Call this several times a second, from one thread at a time.</summary>
+    /// <summary>
+    /// Adapts the store to the free space, and starts a merge that scans need. Call this several times a second, from one thread at a time.
+    /// </summary>
     public void Fit(StoreFit fit)
     {
         var generation = Acquire();
@@ -291,6 +298,10 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             generation.Shape(_settings, fit.FileBytes, _compresses || generation.WasCompressed);
             _settings.Files.LimitMerges(fit.MergeBytes);
             _settings.Files.SpreadDeletions(fit.SpreadsDeletions);
+            if (_purge.IsCompleted && generation.Purge.IsMergeDue)
+            {
+                _purge = RunInBackground(static current => current.Purge.Merge());
+            }
         }
         finally
         {
@@ -321,17 +332,24 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         var isComplete = false;
         await RunInBackground(generation =>
         {
-            isComplete = generation.Database.WaitForOldSnapshots(_options.OldViewTimeout);
+            isComplete = WaitForOldViews(generation);
+            ThrowIfStopping();
             Flush(generation);
             var isCompacted = tryCompact(generation.Database);
             _size.Invalidate();
+            ThrowIfStopping();
             if (!isCompacted)
             {
                 throw ExplainFailedRewrite(generation);
             }
         }).ConfigureAwait(false);
         return isComplete;
+
+        void ThrowIfStopping() => new CancellationToken(_isStopping).ThrowIfCancellationRequested();
     }
+
+    private bool WaitForOldViews(Generation generation) =>
+        generation.Database.WaitForOldSnapshots(_options.OldViewTimeout, () => _isStopping);
 
     /// <summary>If a merge has stopped the database, only the rejection of a write names the cause.</summary>
     private StoreException ExplainFailedRewrite(Generation generation)
@@ -408,6 +426,27 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         };
     }
 
+    /// <summary>Ends all present and future rewrites, because the member stops. They leave the data as it was. Thread-safe.</summary>
+    public void CancelRewrites()
+    {
+        lock (_opening)
+        {
+            _isStopping = true;
+            if (!_disposed)
+            {
+                var generation = Acquire();
+                generation.Database.CancelCompactions();
+                generation.Release();
+            }
+        }
+    }
+
+    /// <summary>
+    /// Makes all writes durable after the last one. Closing the database does so too, but a view or a rewrite can keep it open.
+    /// </summary>
+    /// <exception cref="IOException">The disk is full or has failed.</exception>
+    public void FlushLast() => _current.Database.FlushLast();
+
     /// <summary>Closes the store. The database remains open until its last view and cursor are disposed.</summary>
     public void Dispose()
     {
@@ -434,9 +473,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             try
             {
                 new RealDisk(_path).SyncDirectory();
-                var next = Generation.Open(path, _settings, Damage, create: false);
-                next.Database.SpaceWait = _options.SpaceWait;
-                return next;
+                return Generation.Open(path, _settings, _options.SpaceWait, Damage, create: false);
             }
             catch
             {
@@ -459,7 +496,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
         else
         {
-            _batch.DeleteRange(family, key, value);
+            DividedRanges.Delete(_batch, _current.Database, family, key, value);
             _hasWrittenRanges = true;
         }
     }

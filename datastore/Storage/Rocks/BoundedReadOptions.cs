@@ -8,11 +8,13 @@ namespace Raft.Storage.Rocks;
 internal sealed unsafe class BoundedReadOptions : IDisposable
 {
     private readonly byte* _end;
+    private readonly int _endLength;
 
     /// <param name="snapshot">The snapshot to read, or null for the latest state.</param>
     public BoundedReadOptions(RocksSnapshot? snapshot, ReadOnlySpan<byte> end)
     {
         _end = (byte*)NativeMemory.Alloc((nuint)end.Length);
+        _endLength = end.Length;
         end.CopyTo(new Span<byte>(_end, end.Length));
         Handle = NativeRocks.CreateReadOptions();
         NativeRocks.SetUpperBound(Handle, _end, (nuint)end.Length);
@@ -23,6 +25,8 @@ internal sealed unsafe class BoundedReadOptions : IDisposable
     }
 
     public nint Handle { get; }
+
+    public ReadOnlySpan<byte> End => new(_end, _endLength);
 
     public void Dispose()
     {

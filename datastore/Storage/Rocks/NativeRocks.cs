@@ -310,15 +310,43 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_name")]
     internal static partial nint GetFileName(nint files, int index);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_column_family_name")]
-    internal static partial nint GetFileFamily(nint files, int index);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_smallestkey")]
-    internal static partial byte* GetSmallestKey(nint files, int index, out nuint bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_largestkey")]
-    internal static partial byte* GetLargestKey(nint files, int index, out nuint bytes);
-
     [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_destroy")]
     internal static partial void DestroyFileList(nint files);
+
+    // The files of a range of keys, by level
+    [LibraryImport(Library, EntryPoint = "rocksdb_column_family_metadata_options_create")]
+    internal static partial nint CreateFileRange();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_column_family_metadata_options_set_start_key")]
+    internal static partial void SetFileRangeStart(nint range, byte* key, nuint length);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_column_family_metadata_options_set_end_key")]
+    internal static partial void SetFileRangeEnd(nint range, byte* key, nuint length);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_column_family_metadata_options_destroy")]
+    internal static partial void DestroyFileRange(nint range);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_get_column_family_metadata_cf_with_options")]
+    internal static partial nint ListLevels(nint database, nint family, nint range);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_column_family_metadata_destroy")]
+    internal static partial void DestroyLevels(nint levels);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_column_family_metadata_get_level_metadata")]
+    internal static partial nint GetLevel(nint levels, nuint index);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_level_metadata_destroy")]
+    internal static partial void DestroyLevel(nint level);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_level_metadata_get_sst_file_metadata")]
+    internal static partial nint GetLevelFile(nint level, nuint index);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_metadata_destroy")]
+    internal static partial void DestroyLevelFile(nint file);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_metadata_get_relative_filename")]
+    internal static partial nint CopyFileName(nint file);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_metadata_get_smallestkey")]
+    internal static partial nint CopyFirstKey(nint file, out nuint length);
 }

@@ -5,7 +5,9 @@ namespace Raft.Storage.Rocks;
 /// <summary>Counters that RocksDB keeps for each thread.</summary>
 internal static class PerformanceCounters
 {
-    // From rocksdb/c.h: internal_key_skipped_count, internal_delete_skipped_count, internal_recent_skipped_count, next_on_memtable_count.
+    // From rocksdb/c.h: user_key_comparison_count, internal_key_skipped_count, internal_delete_skipped_count,
+    // internal_recent_skipped_count, next_on_memtable_count.
+    private const int KeysCompared = 0;
     private const int KeysPassed = 10;
     private const int DeletionsSkipped = 11;
     private const int NewerKeysSkipped = 12;
@@ -15,19 +17,19 @@ internal static class PerformanceCounters
     [ThreadStatic]
     private static Context? _context;
 
-    /// <summary>The counts of the current thread's iterators, for <see cref="GetSkippedSince"/>.</summary>
-    public static (long Deletions, long HiddenSteps) Skipped =>
-        (Read(DeletionsSkipped), Read(BufferSteps) - Read(KeysPassed) - Read(NewerKeysSkipped));
+    /// <summary>The number of times that the current thread has compared two keys.</summary>
+    public static long Comparisons => Read(KeysCompared);
 
-    /// <summary>Returns the number of deleted entries that iterators on the current thread have skipped.</summary>
-    /// <remarks>
-    /// An iterator steps over each key that a range deletion in the same write buffer hides. RocksDB has no counter for these keys, but
-    /// they are the steps that no other counter explains.
-    /// </remarks>
-    public static long GetSkippedSince((long Deletions, long HiddenSteps) before)
+    /// <summary>The entries that the current thread's iterators have skipped.</summary>
+    public static SkippedCounts Skipped
     {
-        var now = Skipped;
-        return Math.Max(now.Deletions - before.Deletions, now.HiddenSteps - before.HiddenSteps);
+        get
+        {
+            // An iterator steps over each key that a range deletion in the same write buffer hides. RocksDB has no counter for these
+            // keys, but they are the steps that no other counter explains.
+            var newer = Read(NewerKeysSkipped);
+            return new(Read(DeletionsSkipped), Read(BufferSteps) - Read(KeysPassed) - newer, newer);
+        }
     }
 
     private static long Read(int metric)
@@ -42,4 +44,12 @@ internal static class PerformanceCounters
 
         public nint Handle { get; } = NativeRocks.CreatePerformanceContext();
     }
+}
+
+/// <param name="HiddenSteps">The steps in write buffers, less the keys that were visible anywhere.</param>
+/// <param name="Newer">The entries that were written after the iterator's snapshot.</param>
+internal readonly record struct SkippedCounts(long Deletions, long HiddenSteps, long Newer)
+{
+    /// <summary>Returns the number of deleted entries that were skipped after an earlier reading.</summary>
+    public long GetDeletedSince(SkippedCounts before) => Math.Max(Deletions - before.Deletions, HiddenSteps - before.HiddenSteps);
 }

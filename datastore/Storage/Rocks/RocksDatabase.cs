@@ -25,6 +25,8 @@ internal sealed unsafe class RocksDatabase : IDisposable
     private static readonly nint ReadOptions = NativeRocks.CreateReadOptions();
     private static readonly nint LiveFileOptions = NativeRocks.CreateLiveFileOptions();
 
+    private static int _openCount;
+
     private readonly nint _handle;
     private readonly FlushRetry _flushRetry;
 
@@ -40,7 +42,11 @@ internal sealed unsafe class RocksDatabase : IDisposable
     {
         (_handle, _families) = (handle, families);
         _flushRetry = new(Sum, () => FlushFamilies(BackgroundFlushOptions), LimitBuffers);
+        Interlocked.Increment(ref _openCount);
     }
+
+    /// <summary>Whether this process has an open database, and thus threads that RocksDB's statics must outlive.</summary>
+    public static bool IsAnyOpen => Volatile.Read(ref _openCount) > 0;
 
     /// <summary>If set, flushes and merges that exceed a file system quota are repeated. Otherwise, they stop the database.</summary>
     public SpaceWait? SpaceWait { get; set; }
@@ -61,9 +67,12 @@ internal sealed unsafe class RocksDatabase : IDisposable
         _families.Any(family => GetProperty("rocksdb.num-immutable-mem-table", family) >= 2)
         || GetProperty("rocksdb.actual-delayed-write-rate") > 0 || GetProperty("rocksdb.is-write-stopped") > 0;
 
-    /// <summary>Whether a file contains range deletions. It reads the properties of all files.</summary>
-    public bool HasRangeDeletions => _families.Any(family =>
+    /// <summary>The families whose files contain range deletions. It reads the properties of all files.</summary>
+    public IEnumerable<nint> FamiliesWithRangeDeletions => _families.Where(family =>
         GetText("rocksdb.aggregated-table-properties", family)?.Contains("# range deletions=0;", StringComparison.Ordinal) == false);
+
+    /// <summary>The sequence number of the latest write.</summary>
+    public long LatestSequence => (long)NativeRocks.GetLatestSequence(_handle);
 
     /// <exception cref="RocksException">The files are damaged, locked or missing.</exception>
     public static RocksDatabase Open(string path, nint options, nint valueOptions, bool isReadOnly = false)
@@ -124,13 +133,24 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
     public void StartFlush() => Flush(BackgroundFlushOptions);
 
+    /// <summary>Flushes before the database is closed. Neither this flush nor closing waits for merges, which may lack space.</summary>
+    /// <exception cref="RocksException">The disk is full or has failed.</exception>
+    public void FlushLast()
+    {
+        Array.ForEach(_families, family => SetOptions(family, "disable_auto_compactions=true"));
+        Flush();
+    }
+
+    /// <summary>Ends all present and future calls of <see cref="TryCompact"/>, whose result then means nothing.</summary>
+    public void CancelCompactions() => NativeRocks.DisableManualCompaction(_handle);
+
     /// <summary>Rewrites the files of a range, dropping overwritten and deleted data. Empty keys select all files.</summary>
     /// <returns>False if a file could not be read or written.</returns>
     public bool TryCompact(nint family, ReadOnlySpan<byte> first = default, ReadOnlySpan<byte> last = default)
     {
         // The C API discards the status of a compaction. This counter reveals a failure, but also counts other merges that were postponed.
         const string Errors = "rocksdb.background-errors";
-        var (errors, files) = (GetProperty(Errors), ListFiles(family, first, last));
+        var (errors, names) = (GetProperty(Errors), ListFiles(family, first, last).Select(static file => file.Name));
         _compactionError = null;
         Interlocked.Increment(ref _compactions);
         fixed (byte* from = first, until = last)
@@ -146,7 +166,8 @@ internal sealed unsafe class RocksDatabase : IDisposable
         }
 
         Interlocked.Decrement(ref _compactions);
-        return GetProperty(Errors) == errors || !ListFiles(family, first, last).Overlaps(files);
+        return GetProperty(Errors) == errors
+            || !ListFiles(family, first, last).IntersectBy(names, static file => file.Name).Any();
     }
 
     /// <summary>Has the files of a keyspace merged into the next level. In a young store, this waits for the merge.</summary>
@@ -191,12 +212,15 @@ internal sealed unsafe class RocksDatabase : IDisposable
     }
 
     /// <summary>Waits until all snapshots that precede the latest write have been released. Returns false if the timeout expires.</summary>
-    public bool WaitForOldSnapshots(TimeSpan timeout)
+    public bool WaitForOldSnapshots(TimeSpan timeout, Func<bool> isCanceled)
     {
         // Poll, because RocksDB does not signal the release of a snapshot.
-        var latest = (long)NativeRocks.GetLatestSequence(_handle);
-        return SpinWait.SpinUntil(() => !HasSnapshotBefore(latest), timeout);
+        var latest = LatestSequence;
+        return SpinWait.SpinUntil(() => isCanceled() || !HasSnapshotBefore(latest), timeout);
     }
+
+    public bool HasSnapshotBefore(long sequence) =>
+        GetProperty("rocksdb.num-snapshots") > 0 && GetProperty("rocksdb.oldest-snapshot-sequence") < sequence;
 
     /// <summary>Deletes no file until each call has been followed by one of <see cref="ReleaseObsoleteFiles"/>.</summary>
     public void KeepObsoleteFiles()
@@ -291,6 +315,10 @@ internal sealed unsafe class RocksDatabase : IDisposable
         return names;
     }
 
+    /// <summary>Returns the current files of a family that overlap a range. Empty keys select all files.</summary>
+    public List<TableFile> ListFiles(nint family, ReadOnlySpan<byte> first = default, ReadOnlySpan<byte> last = default) =>
+        TableFile.List(_handle, family, first, last);
+
     public RocksSnapshot CreateSnapshot() => new(_handle);
 
     public void Dispose()
@@ -299,25 +327,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
         Array.ForEach(_families, NativeRocks.DestroyFamily);
         NativeRocks.Close(_handle);
         _familyLock.Dispose();
-    }
-
-    /// <summary>Returns the names of a family's current files that overlap a range. Empty keys select all files.</summary>
-    private HashSet<string> ListFiles(nint family, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
-    {
-        var (files, names) = (NativeRocks.ListFiles(_handle), new HashSet<string>());
-        for (var i = 0; i < NativeRocks.CountFiles(files); i++)
-        {
-            var smallest = new ReadOnlySpan<byte>(NativeRocks.GetSmallestKey(files, i, out var bytes), (int)bytes);
-            var largest = new ReadOnlySpan<byte>(NativeRocks.GetLargestKey(files, i, out bytes), (int)bytes);
-            if (Marshal.PtrToStringUTF8(NativeRocks.GetFileFamily(files, i)) == FamilyNames[family == DefaultFamily ? 0 : 1]
-                && largest.SequenceCompareTo(first) >= 0 && (last.IsEmpty || smallest.SequenceCompareTo(last) <= 0))
-            {
-                names.Add(Marshal.PtrToStringUTF8(NativeRocks.GetFileName(files, i))!);
-            }
-        }
-
-        NativeRocks.DestroyFileList(files);
-        return names;
+        Interlocked.Decrement(ref _openCount);
     }
 
     private static int CountFamilies(string path, nint options)
@@ -383,9 +393,6 @@ internal sealed unsafe class RocksDatabase : IDisposable
                 return false;
         }
     }
-
-    private bool HasSnapshotBefore(long sequence) =>
-        GetProperty("rocksdb.num-snapshots") > 0 && GetProperty("rocksdb.oldest-snapshot-sequence") < sequence;
 
     private static nint CreateCompactOptions()
     {

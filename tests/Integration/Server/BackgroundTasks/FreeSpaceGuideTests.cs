@@ -25,10 +25,12 @@ public sealed partial class FreeSpaceGuideTests
         Assert.InRange(await FillAsync(cluster, "/new/", valueBytes: 400, bytesMax: 5 << 20), 5 << 20, long.MaxValue);
     }
 
+    /// <summary>About half of the data is kept, so a rewrite of all of it does not fit. Values of 32 KB are deleted as one range.</summary>
     [Theory]
-    [InlineData(400)]
-    [InlineData(900_000)]
-    public async Task Full_volumes_reject_puts_survive_a_restart_and_recover_with_the_guide(int valueBytes)
+    [InlineData(400, 60)]
+    [InlineData(32_000, 80)]
+    [InlineData(900_000, 80)]
+    public async Task Full_volumes_reject_puts_survive_a_restart_and_recover_with_the_guide(int valueBytes, int oldMebibytes)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a file system needs root");
         await using var cluster = new LocalCluster(ServerProgram.Raft, 3);
@@ -41,9 +43,10 @@ public sealed partial class FreeSpaceGuideTests
             await cluster.WaitForLatestVersionAsync();
 
             // Even a tiny volume holds a third of its size. How much more fits depends on the timing of flushes and merges.
-            var stored = await FillAsync(cluster, "/old/", valueBytes, bytesMax: 256 << 20);
-            TestContext.Current.TestOutputHelper!.WriteLine($"stored {stored >> 20} MiB");
-            Assert.InRange(stored, (256 << 20) / 3, 200 << 20);
+            var old = await FillAsync(cluster, "/old/", valueBytes, bytesMax: oldMebibytes << 20);
+            var kept = await FillAsync(cluster, "/kept/", valueBytes, bytesMax: 256 << 20);
+            TestContext.Current.TestOutputHelper!.WriteLine($"stored {old >> 20} MiB to delete, and {kept >> 20} MiB to keep");
+            Assert.InRange(old + kept, (256 << 20) / 3, 200 << 20);
             Assert.Empty((await new Maintenance.MaintenanceClient(cluster.GetChannel(cluster.Members[0])).AlarmAsync(new())).Alarms);
             Assert.All(cluster.Members, member => Assert.True(member.IsRunning, member.Process!.RecentOutput));
             await Task.WhenAll(cluster.Members.Select(member => member.Process!.KillAsync()));
@@ -59,7 +62,9 @@ public sealed partial class FreeSpaceGuideTests
                     new Maintenance.MaintenanceClient(cluster.GetChannel(member)).StatusAsync(new()).ResponseAsync)))
                 .All(status => status.Errors.Count == 0));
             Assert.InRange(await FillAsync(cluster, "/new/", valueBytes, bytesMax: 50 << 20), 50 << 20, long.MaxValue);
-            Assert.All(cluster.Members, member => Assert.True(member.IsRunning, member.Process!.RecentOutput));
+            var count = new RangeRequest { Key = ByteString.CopyFromUtf8("/k"), RangeEnd = ByteString.CopyFromUtf8("/l"), CountOnly = true };
+            foreach (var member in cluster.Members)
+                Assert.Equal(kept / valueBytes, (await new KV.KVClient(cluster.GetChannel(member)).RangeAsync(count)).Count);
         }
         finally
         {
