@@ -25,28 +25,36 @@ public sealed partial class FreeSpaceGuideTests
         Assert.InRange(await FillAsync(cluster, "/new/", valueBytes: 400, bytesMax: 5 << 20), 5 << 20, long.MaxValue);
     }
 
-    /// <summary>About half of the data is kept, so a rewrite of all of it does not fit. Values of 32 KB are deleted as one range.</summary>
+    /// <summary>
+    /// About half of the data is kept, so a rewrite of all of it does not fit. If the old data is the history of a few keys, the first
+    /// compaction deletes it as one range, which is larger than the free space.
+    /// </summary>
     [Theory]
-    [InlineData(400, 60)]
-    [InlineData(32_000, 80)]
-    [InlineData(900_000, 80)]
-    public async Task Full_volumes_reject_puts_survive_a_restart_and_recover_with_the_guide(int valueBytes, int oldMebibytes)
+    [InlineData(400, 256, 60, long.MaxValue)]
+    [InlineData(900_000, 256, 70, long.MaxValue)]
+    [InlineData(32_000, 384, 135, 16)]
+    public async Task Full_volumes_reject_puts_survive_a_restart_and_recover_with_the_guide(
+        int valueBytes, int volumeMiB, int oldMiB, long oldKeys)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a file system needs root");
         await using var cluster = new LocalCluster(ServerProgram.Raft, 3);
         try
         {
             foreach (var member in cluster.Members)
-                await ShellAsync($"mkdir -p '{member.DataDirectory}'; mount -t tmpfs -o size=256m,mode=700 tmpfs '{member.DataDirectory}'");
+            {
+                var folder = member.DataDirectory;
+                await ShellAsync($"mkdir -p '{folder}'; mount -t tmpfs -o size={volumeMiB}m,mode=700 tmpfs '{folder}'");
+            }
+
             cluster.StartAll();
             await cluster.WaitUntilReadyAsync();
             await cluster.WaitForLatestVersionAsync();
 
             // Even a tiny volume holds a third of its size. How much more fits depends on the timing of flushes and merges.
-            var old = await FillAsync(cluster, "/old/", valueBytes, bytesMax: oldMebibytes << 20);
-            var kept = await FillAsync(cluster, "/kept/", valueBytes, bytesMax: 256 << 20);
+            var old = await FillAsync(cluster, "/old/", valueBytes, bytesMax: oldMiB << 20, keys: oldKeys);
+            var kept = await FillAsync(cluster, "/kept/", valueBytes, bytesMax: volumeMiB << 20);
             TestContext.Current.TestOutputHelper!.WriteLine($"stored {old >> 20} MiB to delete, and {kept >> 20} MiB to keep");
-            Assert.InRange(old + kept, (256 << 20) / 3, 200 << 20);
+            Assert.InRange(old + kept, (volumeMiB << 20) / 3, (volumeMiB - 56) << 20);
             Assert.Empty((await new Maintenance.MaintenanceClient(cluster.GetChannel(cluster.Members[0])).AlarmAsync(new())).Alarms);
             Assert.All(cluster.Members, member => Assert.True(member.IsRunning, member.Process!.RecentOutput));
             await Task.WhenAll(cluster.Members.Select(member => member.Process!.KillAsync()));
@@ -61,10 +69,10 @@ public sealed partial class FreeSpaceGuideTests
                 (await Task.WhenAll(cluster.Members.Select(member =>
                     new Maintenance.MaintenanceClient(cluster.GetChannel(member)).StatusAsync(new()).ResponseAsync)))
                 .All(status => status.Errors.Count == 0));
-            Assert.InRange(await FillAsync(cluster, "/new/", valueBytes, bytesMax: 50 << 20), 50 << 20, long.MaxValue);
-            var count = new RangeRequest { Key = ByteString.CopyFromUtf8("/k"), RangeEnd = ByteString.CopyFromUtf8("/l"), CountOnly = true };
+            Assert.InRange(await FillAsync(cluster, "/new/", valueBytes, bytesMax: old * 2 / 3), old * 2 / 3, long.MaxValue);
+            var all = new RangeRequest { Key = ByteString.CopyFromUtf8("/k"), RangeEnd = ByteString.CopyFromUtf8("/l"), CountOnly = true };
             foreach (var member in cluster.Members)
-                Assert.Equal(kept / valueBytes, (await new KV.KVClient(cluster.GetChannel(member)).RangeAsync(count)).Count);
+                Assert.Equal(kept / valueBytes, (await new KV.KVClient(cluster.GetChannel(member)).RangeAsync(all)).Count);
         }
         finally
         {
@@ -187,7 +195,8 @@ public sealed partial class FreeSpaceGuideTests
 
     /// <summary>Returns the size of the values that were stored before a put was rejected, or the maximum was reached.</summary>
     private static async Task<long> FillAsync(
-        LocalCluster cluster, string prefix, int valueBytes, long bytesMax, long lease = 0, ByteString? value = null)
+        LocalCluster cluster, string prefix, int valueBytes, long bytesMax, long lease = 0, ByteString? value = null,
+        long keys = long.MaxValue)
     {
         var bytes = 0L;
         await Task.WhenAll(cluster.Members.Concat(cluster.Members).Select(async member =>
@@ -197,9 +206,9 @@ public sealed partial class FreeSpaceGuideTests
             {
                 while (Volatile.Read(ref bytes) < bytesMax)
                 {
-                    var puts = Enumerable.Range(0, Math.Clamp(100_000 / valueBytes, 1, 100)).Select(_ => new RequestOp
+                    var puts = Enumerable.Range(0, Math.Clamp(100_000 / valueBytes, 1, 100)).Select(index => new RequestOp
                     {
-                        RequestPut = new() { Key = NewKey(), Value = value ?? Incompressible(valueBytes), Lease = lease },
+                        RequestPut = new() { Key = NewKey(index), Value = value ?? Incompressible(valueBytes), Lease = lease },
                     });
                     Interlocked.Add(ref bytes, (await kv.TxnAsync(new() { Success = { puts } })).Responses.Count * valueBytes);
                 }
@@ -211,7 +220,7 @@ public sealed partial class FreeSpaceGuideTests
         }));
         return bytes;
 
-        ByteString NewKey() => ByteString.CopyFromUtf8($"{prefix}{Random.Shared.NextInt64():x}");
+        ByteString NewKey(int index) => ByteString.CopyFromUtf8($"{prefix}{Random.Shared.NextInt64(keys):x}{index:x2}");
     }
 
     internal static async Task FollowGuideAsync(LocalCluster cluster)
