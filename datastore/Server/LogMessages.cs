@@ -124,6 +124,10 @@ internal static partial class LogMessages
     [LoggerMessage(26, LogLevel.Warning, "Leadership transfer did not complete within {Timeout}; shutting down anyway")]
     public static partial void StoppingAsLeader(this ILogger logger, TimeSpan timeout);
 
+    [LoggerMessage(28, LogLevel.Warning,
+        "Failed to save the store while stopping: {Problem}. Keep the log, from which the next start repeats the latest writes")]
+    public static partial void StoreNotSaved(this ILogger logger, string problem);
+
     [LoggerMessage(40, LogLevel.Warning,
         "Data directory {Directory} is accessible to other users (mode {Mode}); set its mode to 700 to protect the stored keys, values "
         + "and password hashes")]

@@ -54,7 +54,7 @@ if (options.UsesPortableFiles)
 // Keep a second worker on a single core, so that one disk access does not delay all other requests.
 ThreadPool.SetMinThreads(Math.Max(2, Environment.ProcessorCount), completionPortThreads: 1);
 
-using var startLoggers = LoggerFactory.Create(logging => Logging.Configure(logging, options));
+var startLoggers = LoggerFactory.Create(logging => Logging.Configure(logging, options));
 var startLogger = startLoggers.CreateLogger("Raft.Server");
 foreach (var notice in options.Notices)
 {
@@ -86,6 +86,8 @@ catch (Exception error)
     exit.Begin(error, hasStarted: exit.Host is not null);
 }
 
+startLoggers.Dispose(); // waits for its messages
+exit.EndIfStoreIsOpen();
 return exit.Code;
 
 static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessExit exit, IDisposable earlySignals)

@@ -2,6 +2,7 @@
 
 using System.Runtime.InteropServices;
 using Raft.Server.Options;
+using Raft.Storage.Ordered;
 
 namespace Raft.Server.Lifecycle;
 
@@ -72,6 +73,15 @@ internal sealed class ProcessExit(ServerOptions options)
     /// and until then, process 1 of a container would ignore them.
     /// </summary>
     public IDisposable EndOnSignal() => PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => End());
+
+    /// <summary>Call this last. A call or a rewrite that has outlasted the member keeps RocksDB's threads running.</summary>
+    public void EndIfStoreIsOpen()
+    {
+        if (RocksStore.IsAnyOpen)
+        {
+            End();
+        }
+    }
 
     [DllImport("libc", EntryPoint = "_exit")]
     private static extern void ExitAtOnce(int code);

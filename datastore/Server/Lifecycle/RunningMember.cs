@@ -255,6 +255,7 @@ internal sealed class RunningMember : IAsyncDisposable
         }
 
         Node.RejectRequests();
+        Store.CancelRewrites();
     }
 
     /// <summary>
@@ -265,6 +266,7 @@ internal sealed class RunningMember : IAsyncDisposable
     {
         _spaceWait.End();
         Node.Stop();
+        Store.CancelRewrites();
         await _tasks.StopAsync();
         await _transport.DisposeAsync();
     }
@@ -272,14 +274,28 @@ internal sealed class RunningMember : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _spaceWait.End();
+        Store.CancelRewrites();
         await _tasks.StopAsync();
         await _transport.DisposeAsync();
         _loop.Dispose();
         _watchLoop.Dispose();
         _log.Dispose();
         Node.Store.Dispose();
+        SaveStore();
         Store.Dispose();
         _tasks.Dispose();
+    }
+
+    private void SaveStore()
+    {
+        try
+        {
+            Store.FlushLast();
+        }
+        catch (IOException error)
+        {
+            _logger.StoreNotSaved(error.Message);
+        }
     }
 
     private void StartBackgroundTasks(ServerOptions options, DataDirectory directory, TimeProvider time)

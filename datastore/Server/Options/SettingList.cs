@@ -292,7 +292,9 @@ internal static class SettingList
             ZeroIsDefault = true,
         },
         new(
-            "shutdown-timeout", "10000", "Maximum time for a graceful shutdown, in milliseconds or as a duration such as 10s.",
+            "shutdown-timeout", "10000",
+            "Maximum time for calls to end during a graceful shutdown, in milliseconds or as a duration such as 10s. The member then "
+            + "saves its store, however long that takes.",
             (o, v) => o with { ShutdownTimeout = Milliseconds(v) }),
         new(
             "log-level", "info", "Minimum level of log messages: debug, info, warn or error.",

@@ -123,12 +123,17 @@ internal sealed class MaintenanceService(
         await ((Task)member.Node.ReadBarrierAsync())
             .WaitAsync(member.HasLeader ? Timeout.InfiniteTimeSpan : LeaderTimeout, context.CancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopping);
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                await member.Rewrites.DefragmentAsync("a client asked for it", context.CancellationToken);
+                await member.Rewrites.DefragmentAsync("a client asked for it", ended.Token);
                 return new DefragmentResponse();
+            }
+            catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
+            {
+                throw RpcErrors.Create(NodeError.Stopped);
             }
             catch (StoreException error) when (attempt < RewriteAttempts && !member.Store.Damage.IsFound)
             {

@@ -153,7 +153,7 @@ internal sealed class SpaceKeeper
         {
             await Task.Run(work, stop);
         }
-        catch (Exception error) when (!stop.IsCancellationRequested)
+        catch (Exception error) when (error is not OperationCanceledException && !stop.IsCancellationRequested)
         {
             _logger.BackgroundTaskFailed(name, RetryDelay, error.Message);
             await Task.Delay(RetryDelay, _time, stop);

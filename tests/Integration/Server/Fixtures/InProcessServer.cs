@@ -18,7 +18,7 @@ internal sealed class InProcessServer : IAsyncDisposable
     {
         string[] defaults =
         [
-            $"--data-dir={_folder.FullName}/data", "--log-level=error", "--bcrypt-cost=4", $"--listen-client-urls={ClientUrl}",
+            $"--data-dir={DataDirectory}", "--log-level=error", "--bcrypt-cost=4", $"--listen-client-urls={ClientUrl}",
             $"--listen-peer-urls={PeerUrl}",
         ];
         var remaining = defaults
@@ -33,6 +33,8 @@ internal sealed class InProcessServer : IAsyncDisposable
     public string ClientUrl { get; } = $"http://127.0.0.1:{FreePort.Take()}";
 
     public string PeerUrl { get; } = $"http://127.0.0.1:{FreePort.Take()}";
+
+    public string DataDirectory => $"{_folder.FullName}/data";
 
     public WebApplication Application => _app;
 

@@ -4,7 +4,11 @@ using System.Net.Sockets;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
+using Raft.Server.Lifecycle;
+using Raft.Server.Tests.BackgroundTasks;
 
 namespace Raft.Server.Tests.Lifecycle;
 
@@ -51,6 +55,27 @@ public sealed class StopTests
         using var reader = new StreamReader(json.GetStream());
         Assert.StartsWith("HTTP/1.1 503", await reader.ReadLineAsync(Stop), StringComparison.Ordinal);
         Assert.DoesNotContain(" fail: ", member.Process.Output, StringComparison.Ordinal);
+    }
+
+    /// <summary>The view stands for anything that keeps the database open, such as a rewrite.</summary>
+    [Fact]
+    public async Task A_clean_stop_cancels_defragmentations_and_saves_all_writes_in_a_store_that_is_still_in_use()
+    {
+        await using var server = await InProcessServer.StartAsync();
+        var member = server.Application.Services.GetRequiredService<MemberHost>().Require();
+        using var channel = GrpcChannel.ForAddress(server.ClientUrl);
+        var (kv, maintenance) = (new KV.KVClient(channel), new Maintenance.MaintenanceClient(channel));
+        using var view = member.Store.OpenView();
+        await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8("first") });
+
+        await member.PrepareShutdownAsync(TimeSpan.FromMinutes(1));
+        var error = await Assert.ThrowsAsync<RpcException>(() => maintenance.DefragmentAsync(new()).ResponseAsync);
+        await server.Application.DisposeAsync();
+
+        Assert.Equal((StatusCode.Unavailable, "etcdserver: server stopped"), (error.StatusCode, error.Status.Detail));
+        var copy = $"{server.DataDirectory}-copy";
+        await FreeSpaceGuideTests.ShellAsync($"cp -R '{server.DataDirectory}' '{copy}'; rm -r '{copy}/log'");
+        Assert.Matches(@"Revision:\s+2\b", (await ServerCommand.RunAsync("snapshot", "salvage", copy, "--dry-run")).Output);
     }
 
     [Theory]
