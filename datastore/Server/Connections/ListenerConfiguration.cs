@@ -20,7 +20,7 @@ internal static class ListenerConfiguration
         kestrel.AcceptHeadersOfEtcdClients();
 
         // Disable the minimum data rate. A client may leave one stream unread for a while, and closing the connection would abort all of
-        // its streams. WatchLimits bounds the unsent events, and pings detect dead clients.
+        // its streams. WatchLimits bounds the unsent events, and DeadClientDetector detects dead clients.
         kestrel.Limits.MinResponseDataRate = null;
 
         // The stream limit also bounds the number of small, unread responses per connection. CallLimiter no longer counts those calls,
@@ -55,6 +55,11 @@ internal static class ListenerConfiguration
         {
             listen.Protocols = protocols;
             var limit = kestrel.ApplicationServices.GetRequiredService<ConnectionLimiter>().Limit(listen, listener, url.Scheme == "https");
+            if (listener != Listeners.Peer) // the peer protocol has a shorter timeout of its own
+            {
+                DeadClientDetector.Use(listen, kestrel.ApplicationServices.GetRequiredService<ServerOptions>().DeadClientTimeout);
+            }
+
             listen.UseGracefulClose();
             listen.Mark(listener);
             HandshakeTurns? turns = null; // peers and probes never wait behind clients

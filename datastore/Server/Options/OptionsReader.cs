@@ -80,6 +80,7 @@ internal static class OptionsReader
             {
                 var text = given is null || (setting.ZeroIsDefault && given.Text == "0") ? setting.Default : given.Text;
                 options = setting.Apply(options, text);
+                options = given is null ? options : setting.IfGiven(options);
             }
             catch (SettingException problem)
             {

@@ -43,6 +43,9 @@ internal sealed record ServerOptions
 
     public TimeSpan KeepAliveTimeout { get; init; }
 
+    /// <summary>How long a client's machine may acknowledge nothing. Zero means no limit.</summary>
+    public TimeSpan DeadClientTimeout { get; init; } = TimeSpan.FromSeconds(20);
+
     public IReadOnlyList<Uri> ListenClientUrls { get; init; } = [];
 
     public IReadOnlyList<Uri> AdvertiseClientUrls { get; init; } = [];

@@ -25,6 +25,9 @@ internal sealed record Setting(string Name, string Default, string Description, 
     /// <summary>Whether 0 selects the default, as in etcd.</summary>
     public bool ZeroIsDefault { get; init; }
 
+    /// <summary>A further effect after <see cref="Apply"/>, which the default does not have.</summary>
+    public Func<ServerOptions, ServerOptions> IfGiven { get; init; } = static options => options;
+
     /// <summary>False for the settings in <see cref="EtcdOnlySettings"/>.</summary>
     public bool IsImplemented { get; init; } = true;
 

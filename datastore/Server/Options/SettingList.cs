@@ -34,8 +34,16 @@ internal static class SettingList
             "grpc-keepalive-interval", "10s", "Idle time after which the member pings a client. 0 disables pings.",
             (o, v) => o with { KeepAliveInterval = DurationOrZero(v, TimeSpan.Zero) }),
         new(
-            "grpc-keepalive-timeout", "5m", "Time for the response to a ping, after which the connection is closed. 0 disables pings.",
-            (o, v) => o with { KeepAliveTimeout = DurationOrZero(v, TimeSpan.Zero) }),
+            "grpc-keepalive-timeout", "5m",
+            "Time for the response to a ping, after which the connection is closed. Unless this is set, an unreachable machine gets only "
+            + "20 s. 0 disables both limits.",
+            (o, v) => o with { KeepAliveTimeout = DurationOrZero(v, TimeSpan.Zero) })
+        {
+            // A longer time may be meant to outlast an outage of the network. A shorter one concerns only pings.
+            IfGiven = o => o.KeepAliveTimeout > o.DeadClientTimeout || o.KeepAliveTimeout == TimeSpan.Zero
+                ? o with { DeadClientTimeout = o.KeepAliveTimeout }
+                : o,
+        },
         new(
             "advertise-client-urls", "", "Client URLs to publish in the member list. Default: the value of --listen-client-urls.",
             (o, v) => o with { AdvertiseClientUrls = Urls(v, allowsUnix: true) }),

@@ -14,7 +14,7 @@ internal sealed class InProcessServer : IAsyncDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raft-server-tests-");
     private readonly WebApplication _app;
 
-    private InProcessServer(IReadOnlyList<string> arguments)
+    private InProcessServer(IReadOnlyList<string> arguments, Func<ServerOptions, ServerOptions> change)
     {
         string[] defaults =
         [
@@ -27,7 +27,7 @@ internal sealed class InProcessServer : IAsyncDisposable
         using var problems = new StringWriter();
         var (options, _) = OptionsReader.Read([.. remaining, .. arguments], static _ => null, problems);
         Assert.True(options is not null, problems.ToString());
-        _app = ServerApplication.Build(options, NullLogger.Instance);
+        _app = ServerApplication.Build(change(options), NullLogger.Instance);
     }
 
     public string ClientUrl { get; } = $"http://127.0.0.1:{FreePort.Take()}";
@@ -39,9 +39,12 @@ internal sealed class InProcessServer : IAsyncDisposable
     public WebApplication Application => _app;
 
     /// <summary>Starts a single-member cluster or, with --initial-cluster-state=await, an uninitialized member.</summary>
-    public static async Task<InProcessServer> StartAsync(params string[] arguments)
+    public static Task<InProcessServer> StartAsync(params string[] arguments) => StartAsync(static options => options, arguments);
+
+    /// <param name="change">Sets options that no flag can set.</param>
+    public static async Task<InProcessServer> StartAsync(Func<ServerOptions, ServerOptions> change, params string[] arguments)
     {
-        var server = new InProcessServer(arguments);
+        var server = new InProcessServer(arguments, change);
         await server._app.Services.GetRequiredService<MemberHost>().StartAsync(default);
         await server._app.StartAsync();
         return server;

@@ -39,6 +39,8 @@ internal sealed class RawHttp2Client : IDisposable
         GoAway = 7,
     }
 
+    public Socket Socket => _socket;
+
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     /// <param name="authority">The CA that issued the server certificate, if the server uses TLS.</param>

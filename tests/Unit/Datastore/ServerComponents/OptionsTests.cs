@@ -43,6 +43,18 @@ public sealed class OptionsTests : IDisposable
         Assert.Equal(expected, Read([flag]).WatchProgressNotifyInterval.TotalSeconds);
 
     [Theory]
+    [InlineData("", 300, 20)]
+    [InlineData("5m", 300, 300)]
+    [InlineData("5s", 5, 20)]
+    [InlineData("0", 0, 0)]
+    public void A_given_keepalive_timeout_is_never_cut_short_for_an_unreachable_client(string value, int ping, int dead)
+    {
+        var options = Read([], name => name == "ETCD_GRPC_KEEPALIVE_TIMEOUT" ? value : null);
+
+        Assert.Equal((ping, dead), (options.KeepAliveTimeout.TotalSeconds, options.DeadClientTimeout.TotalSeconds));
+    }
+
+    [Theory]
     [InlineData("--auth-token-ttl=300", 300)]
     [InlineData("--auth-token-ttl=5m", 300)]
     public void Token_ttl_accepts_seconds_and_durations(string flag, int expected) =>

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+using System.Text;
+using Google.Protobuf;
+using Grpc.Net.Client;
+using Raft.Protocol.Etcd;
+using static Raft.Server.Tests.Fixtures.RawHttp2Client;
+
+namespace Raft.Server.Tests.Connections;
+
+/// <summary>A vanished fleet once kept its connections for five minutes, so that the member refused it when it returned.</summary>
+public sealed class DeadClientTests
+{
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_vanished_machine_loses_its_connections_and_a_paused_process_keeps_them()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "needs TCP_INFO");
+        await using var server = await InProcessServer.StartAsync(
+            options => options with { DeadClientTimeout = TimeSpan.FromSeconds(2) }, "--grpc-keepalive-interval=1s");
+        using var channel = GrpcChannel.ForAddress(server.ClientUrl);
+        using var paused = await WatchWithGrpcAsync(server);
+        using var idle = await WatchWithGrpcAsync(server);
+        using var pausedAndFull = await WatchWithJsonAsync(server);
+        using var full = await WatchWithJsonAsync(server);
+        using var receiving = await WatchWithJsonAsync(server);
+
+        Vanish(idle.Socket);
+        Vanish(receiving);
+        var large = new PutRequest { Key = ByteString.CopyFromUtf8("y"), Value = ByteString.CopyFrom(new byte[1 << 20]) };
+        await new KV.KVClient(channel).PutAsync(large);
+        await Until.TrueAsync("the vanished clients are released", () => !IsKept(idle.Socket) && !IsKept(receiving));
+        Assert.True(IsKept(full));
+
+        Vanish(full);
+        await Until.TrueAsync("the client that vanished with a full window is released", () => !IsKept(full));
+        Assert.True(IsKept(paused.Socket));
+        Assert.True(IsKept(pausedAndFull));
+
+        paused.Dispose();
+        pausedAndFull.Dispose();
+        await Until.TrueAsync("the member has ended all streams", async () =>
+        {
+            using var http = new HttpClient();
+            var metrics = await http.GetStringAsync($"{server.ClientUrl}/metrics", Stop);
+            return metrics.Contains("\netcd_debugging_mvcc_watch_stream_total 0\n", StringComparison.Ordinal);
+        });
+    }
+
+    /// <summary>With the highest <c>IP_MINTTL</c>, the kernel silently drops the socket's packets. This needs no privileges.</summary>
+    private static void Vanish(Socket client) => client.SetRawSocketOption((int)SocketOptionLevel.IP, 21, BitConverter.GetBytes(255));
+
+    /// <summary>Whether the member's kernel still has its side of the connection.</summary>
+    private static bool IsKept(Socket client) => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections().Any(connection =>
+        connection.RemoteEndPoint.Port == ((IPEndPoint)client.LocalEndPoint!).Port
+        && connection.LocalEndPoint.Port == ((IPEndPoint)client.RemoteEndPoint!).Port);
+
+    private static async Task<RawHttp2Client> WatchWithGrpcAsync(InProcessServer server)
+    {
+        var client = await ConnectAsync(server.ClientUrl);
+        var stream = await client.RequestAsync("/etcdserverpb.Watch/Watch", [], WatchMessage, isLast: false);
+        await client.ReadUntilAsync(stream, FrameType.Data);
+        return client;
+    }
+
+    private static async Task<Socket> WatchWithJsonAsync(InProcessServer server)
+    {
+        const string Body = """{"create_request":{"key":"eQ=="}}""";
+        var client = new Socket(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 16 * 1024 };
+        await client.ConnectAsync(IPAddress.Loopback, new Uri(server.ClientUrl).Port, Stop);
+        var request = $"POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: {Body.Length}\r\n\r\n{Body}";
+        await client.SendAsync(Encoding.ASCII.GetBytes(request), Stop);
+        using var response = new StreamReader(new NetworkStream(client));
+        while (!(await response.ReadLineAsync(Stop))!.Contains("created", StringComparison.Ordinal))
+        {
+            // Skip the headers.
+        }
+
+        return client;
+    }
+}
