@@ -2,7 +2,6 @@
 
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Raft.Client.Connections;
@@ -113,11 +112,11 @@ internal sealed class CertificateFiles
     private Loaded Load()
     {
         var content = ReadAll();
-        var authorities = _files.TrustedCaFile.Length > 0 ? Use(_files.TrustedCaFile, ReadCertificates) : [];
+        var authorities = _files.TrustedCaFile.Length > 0 ? PemFiles.ReadCertificates(_files.TrustedCaFile) : [];
         var own = LoadPair(_files.CertificateFile, _files.KeyFile, Announce(authorities));
         var outgoing = _files.ClientCertificateFile.Length > 0 ? LoadPair(_files.ClientCertificateFile, _files.ClientKeyFile) : null;
         var revoked = _files.RevocationListFile.Length > 0
-            ? Use(_files.RevocationListFile, file => RevocationLists.Parse(File.ReadAllBytes(file)))
+            ? PemFiles.Use(_files.RevocationListFile, file => RevocationLists.Parse(File.ReadAllBytes(file)))
             : RevocationLists.Empty;
 
         foreach (var authority in authorities)
@@ -137,43 +136,11 @@ internal sealed class CertificateFiles
 
     private SslStreamCertificateContext LoadPair(string certificateFile, string keyFile, SslCertificateTrust? trust = null)
     {
-        var certificates = Use(certificateFile, ReadCertificates);
-        var leaf = Use(keyFile, key => certificates[0].GetKeyAlgorithm() switch
-        {
-            "1.3.101.112" or "1.3.101.113" =>
-                throw new CryptographicException("Ed25519 and Ed448 keys are not supported; use ECDSA or RSA"),
-            _ when File.ReadLines(key).Any(line => line.Trim() is "-----BEGIN ENCRYPTED PRIVATE KEY-----" or "Proc-Type: 4,ENCRYPTED") =>
-                throw new CryptographicException("the key is encrypted; decrypt it with: openssl pkey -in FILE -out NEW-FILE"),
-            _ => PemText.ReadPair(certificateFile, key),
-        });
+        var pair = PemFiles.ReadPair(certificateFile, keyFile, trust);
 
         // An expired certificate does not prevent startup, because the clock may still be wrong shortly after boot.
-        WarnIfExpired(certificateFile, leaf.Subject, leaf.NotAfter);
-        certificates.RemoveAt(0);
-        return SslStreamCertificateContext.Create(leaf, certificates, offline: true, trust);
-    }
-
-    /// <summary>
-    /// Reads the certificates in a PEM file. Throws if there are none, because .NET would fall back to the system trust store if the CA
-    /// list were empty.
-    /// </summary>
-    private static X509Certificate2Collection ReadCertificates(string file)
-    {
-        var certificates = new X509Certificate2Collection();
-        certificates.ImportFromPem(PemText.Read(file));
-        return certificates.Count > 0 ? certificates : throw new CryptographicException("the file contains no certificate in PEM format");
-    }
-
-    private static T Use<T>(string file, Func<string, T> read)
-    {
-        try
-        {
-            return read(file);
-        }
-        catch (Exception error) when (error is CryptographicException or ArgumentException or IOException or UnauthorizedAccessException)
-        {
-            throw new CertificateException($"cannot use '{file}': {error.Message}", error);
-        }
+        WarnIfExpired(certificateFile, pair.TargetCertificate.Subject, pair.TargetCertificate.NotAfter);
+        return pair;
     }
 
     private void WarnIfExpired(string file, string subject, DateTimeOffset expiry)
@@ -189,7 +156,7 @@ internal sealed class CertificateFiles
         using var content = new MemoryStream();
         foreach (var file in _files.All)
         {
-            content.Write(Use(file, File.ReadAllBytes));
+            content.Write(PemFiles.Use(file, File.ReadAllBytes));
         }
 
         return content.ToArray();

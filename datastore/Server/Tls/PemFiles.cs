@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Raft.Client.Connections;
+
+namespace Raft.Server.Tls;
+
+/// <summary>Reads certificates and keys. Each method throws a <see cref="CertificateException"/> if it cannot use a file.</summary>
+internal static class PemFiles
+{
+    /// <summary>Throws if the file has no certificate, because .NET would fall back to the system trust store.</summary>
+    public static X509Certificate2Collection ReadCertificates(string file) => Use(file, static file =>
+    {
+        var certificates = new X509Certificate2Collection();
+        certificates.ImportFromPem(PemText.Read(file));
+        return certificates.Count > 0 ? certificates : throw new CryptographicException("the file contains no certificate in PEM format");
+    });
+
+    public static SslStreamCertificateContext ReadPair(string certificateFile, string keyFile, SslCertificateTrust? trust = null)
+    {
+        var certificates = ReadCertificates(certificateFile);
+        var leaf = Use(keyFile, key => certificates[0].GetKeyAlgorithm() switch
+        {
+            "1.3.101.112" or "1.3.101.113" =>
+                throw new CryptographicException("Ed25519 and Ed448 keys are not supported; use ECDSA or RSA"),
+            _ when File.ReadLines(key).Any(line => line.Trim() is "-----BEGIN ENCRYPTED PRIVATE KEY-----" or "Proc-Type: 4,ENCRYPTED") =>
+                throw new CryptographicException("the key is encrypted; decrypt it with: openssl pkey -in FILE -out NEW-FILE"),
+            _ => PemText.ReadPair(certificateFile, key),
+        });
+
+        certificates.RemoveAt(0);
+        return SslStreamCertificateContext.Create(leaf, certificates, offline: true, trust);
+    }
+
+    public static T Use<T>(string file, Func<string, T> read)
+    {
+        try
+        {
+            return read(file);
+        }
+        catch (Exception error) when (error is CryptographicException or ArgumentException or IOException or UnauthorizedAccessException)
+        {
+            throw new CertificateException($"cannot use '{file}': {error.Message}", error);
+        }
+    }
+}
