@@ -229,6 +229,12 @@ internal static partial class LogMessages
         "Dropping the oldest part of the spare log; members that need it get a snapshot. Check the disk. {Error}")]
     public static partial void SpareLogLost(this ILogger logger, string error);
 
+    [LoggerMessage(140, LogLevel.Warning, "Cannot start tracing; serving without traces: {Problem}")]
+    public static partial void TracingNotStarted(this ILogger logger, string problem);
+
+    [LoggerMessage(141, LogLevel.Warning, "Cannot export traces to {Collector}; dropping them until it accepts them: {Problem}")]
+    public static partial void TracesNotExported(this ILogger logger, string collector, string problem);
+
     [LoggerMessage(170, LogLevel.Warning, "{Problem}")]
     public static partial void NodeWarning(this ILogger logger, string problem);
 

@@ -25,6 +25,7 @@ using Raft.Server.Restoring;
 using Raft.Server.Services;
 using Raft.Server.Snapshots;
 using Raft.Server.Tls;
+using Raft.Server.Tracing;
 using Raft.Server.Watching;
 using Raft.Transport;
 

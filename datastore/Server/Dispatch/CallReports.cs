@@ -5,6 +5,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Calls;
 using Raft.Server.Metrics;
+using Raft.Server.Tracing;
 
 namespace Raft.Server.Dispatch;
 

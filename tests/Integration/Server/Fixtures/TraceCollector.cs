@@ -2,11 +2,14 @@
 
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Raft.Server.Tests.Fixtures;
 
@@ -17,11 +20,15 @@ internal sealed class TraceCollector : IAsyncDisposable
 {
     private readonly WebApplication _app;
 
-    private TraceCollector()
+    private TraceCollector(TlsFolder? tls)
     {
         var (builder, port) = (WebApplication.CreateEmptyBuilder(new()), FreePort.Take());
-        builder.WebHost.UseKestrelCore()
-            .ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port, listen => listen.Protocols = HttpProtocols.Http2));
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port, listen =>
+        {
+            listen.Protocols = HttpProtocols.Http2;
+            if (tls is not null)
+                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(DemandCertificate(tls)) });
+        }));
         (_app, Address) = (builder.Build(), $"127.0.0.1:{port}");
         _app.Run(ReceiveAsync);
     }
@@ -34,14 +41,26 @@ internal sealed class TraceCollector : IAsyncDisposable
 
     public string[] Options => ["--enable-distributed-tracing", $"--distributed-tracing-address={Address}"];
 
-    public static async Task<TraceCollector> StartAsync()
+    /// <summary>If set, the collector rejects exports with another authorization, and quotes it.</summary>
+    public string? Token { get; set; }
+
+    /// <param name="tls">If set, the collector demands TLS and a client certificate.</param>
+    public static async Task<TraceCollector> StartAsync(TlsFolder? tls = null)
     {
-        var collector = new TraceCollector();
+        var collector = new TraceCollector(tls);
         await collector._app.StartAsync();
         return collector;
     }
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
+
+    private static SslServerAuthenticationOptions DemandCertificate(TlsFolder tls) => new()
+    {
+        ServerCertificate = X509Certificate2.CreateFromPemFile(tls.GetPath("server.crt"), tls.GetPath("server.key")),
+        ClientCertificateRequired = true,
+        CertificateChainPolicy = TlsFolder.Trust(tls.Authority),
+        ApplicationProtocols = [SslApplicationProtocol.Http2],
+    };
 
     /// <summary>Returns each occurrence of a field that has a length, or eight bytes.</summary>
     private static List<ByteString> Fields(ByteString message, int number)
@@ -67,6 +86,14 @@ internal sealed class TraceCollector : IAsyncDisposable
     {
         var request = ByteString.CopyFrom((await ByteString.FromStreamAsync(context.Request.Body)).Span[5..]);
         Requests.Enqueue(request);
+        context.Response.ContentType = "application/grpc";
+        if (Token is not null && context.Request.Headers.Authorization != Token)
+        {
+            context.Response.Headers["grpc-status"] = "16";
+            context.Response.Headers["grpc-message"] = context.Request.Headers.Authorization;
+            return;
+        }
+
         foreach (var resource in Fields(request, 1))
         {
             var attribute = Fields(Field(resource, 1), 1).Single(pair => Field(pair, 1).ToStringUtf8() == "service.name");
@@ -79,7 +106,6 @@ internal sealed class TraceCollector : IAsyncDisposable
             }
         }
 
-        context.Response.ContentType = "application/grpc";
         await context.Response.Body.WriteAsync(new byte[5]);
         context.Response.AppendTrailer("grpc-status", "0");
     }

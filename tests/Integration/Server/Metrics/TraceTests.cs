@@ -67,6 +67,69 @@ public sealed class TraceTests
     }
 
     [Fact]
+    public async Task A_protected_collector_gets_the_token_and_the_client_certificate()
+    {
+        using var tls = new TlsFolder();
+        await using var collector = await TraceCollector.StartAsync(tls);
+        collector.Token = "Bearer a,b";
+        await using var cluster = await StartAsync(
+            collector.Options, ("TRACES_HEADERS", "authorization=Bearer%20a%2Cb"), ("HEADERS", "replaced"), ("TIMEOUT", "0"),
+            ("CERTIFICATE", tls.AuthorityFile), ("TRACES_CLIENT_CERTIFICATE", tls.GetPath("server.crt")),
+            ("TRACES_CLIENT_KEY", tls.GetPath("server.key")));
+
+        await PutAsync(cluster);
+
+        await Until.TrueAsync("a span arrives", () => !collector.Spans.IsEmpty);
+        Assert.DoesNotContain("Cannot export", cluster.Members[0].Process!.Output, StringComparison.Ordinal);
+    }
+
+    /// <summary>Such a member once passed all probes, and failed all calls.</summary>
+    [Theory]
+    [InlineData("HEADERS", "Authorization: Bearer secret", "entry 1 of OTEL_EXPORTER_OTLP_HEADERS is invalid")]
+    [InlineData("TRACES_CERTIFICATE", "missing.crt", "cannot use 'missing.crt'")]
+    public async Task Tracing_that_cannot_start_causes_one_warning_and_the_member_serves(string name, string value, string cause)
+    {
+        await using var collector = await TraceCollector.StartAsync();
+        await using var cluster = await StartAsync(collector.Options, (name, value));
+
+        await PutAsync(cluster);
+
+        await AssertOneWarningAsync(cluster, $"serving without traces: {cause}");
+        Assert.Empty(collector.Requests);
+    }
+
+    [Fact]
+    public async Task A_rejected_token_causes_one_warning_that_does_not_quote_it()
+    {
+        await using var collector = await TraceCollector.StartAsync();
+        collector.Token = "other";
+        await using var cluster = await StartAsync(collector.Options, ("HEADERS", "authorization=secret"));
+
+        await Until.TrueAsync("several exports have failed", async () =>
+        {
+            await PutAsync(cluster);
+            return collector.Requests.Count >= 3;
+        });
+
+        await AssertOneWarningAsync(cluster, "the collector responded with status Unauthenticated");
+    }
+
+    [Fact]
+    public async Task A_collector_from_another_CA_gets_nothing_and_causes_a_warning()
+    {
+        using TlsFolder own = new(), other = new();
+        await using var collector = await TraceCollector.StartAsync(other);
+        await using var cluster = await StartAsync(
+            collector.Options, ("CERTIFICATE", own.AuthorityFile), ("CLIENT_CERTIFICATE", other.GetPath("server.crt")),
+            ("CLIENT_KEY", other.GetPath("server.key")));
+
+        await PutAsync(cluster);
+
+        await AssertOneWarningAsync(cluster, "The server's certificate is invalid");
+        Assert.Empty(collector.Requests);
+    }
+
+    [Fact]
     [Trait("Needs", "programs")]
     public async Task A_span_of_kube_apiserver_has_a_child_from_this_server()
     {
@@ -88,6 +151,25 @@ public sealed class TraceTests
         await Until.TrueAsync("the spans are linked", () => collector.Spans.Any(
             own => own is { Service: "etcd", Name: "etcdserverpb.KV/Txn" }
                 && collector.Spans.Any(parent => parent.Service == "apiserver" && parent.Id == own.ParentId)));
+    }
+
+    private static Task<LocalCluster> StartAsync(string[] options, params (string Name, string Value)[] variables)
+    {
+        var all = variables.ToDictionary(variable => $"OTEL_EXPORTER_OTLP_{variable.Name}", variable => variable.Value);
+        all["OTEL_BSP_SCHEDULE_DELAY"] = "50";
+        return LocalCluster.StartAsync(ServerProgram.Raft.With(options) with { Variables = all });
+    }
+
+    private static async Task PutAsync(LocalCluster cluster) =>
+        await new KV.KVClient(cluster.GetChannel(cluster.Members[0])).PutAsync(new() { Key = Key }, Trace(1, isSampled: true));
+
+    private static async Task AssertOneWarningAsync(LocalCluster cluster, string cause)
+    {
+        var process = cluster.Members[0].Process!;
+        await Until.TrueAsync($"it warns: {cause}", () => process.Output.Contains(cause, StringComparison.Ordinal));
+        Assert.Equal(0, await process.TerminateAsync());
+        Assert.Single(process.Output.Split('\n'), line => line.Contains(cause, StringComparison.Ordinal));
+        Assert.DoesNotContain("secret", process.Output, StringComparison.Ordinal);
     }
 
     private static Metadata Trace(int number, bool isSampled) => [new("traceparent", $"00-{number:x32}-{Parent}-0{(isSampled ? 1 : 0)}")];

@@ -2,7 +2,6 @@
 
 using System.Diagnostics;
 using OpenTelemetry;
-using OpenTelemetry.Exporter;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 using Raft.Protocol;
@@ -11,7 +10,7 @@ using Raft.Server.Options;
 using Raft.Server.Rpc;
 using StatusCode = Grpc.Core.StatusCode;
 
-namespace Raft.Server.Dispatch;
+namespace Raft.Server.Tracing;
 
 /// <summary>
 /// Exports a span for each sampled call, with a child for each of its phases. The spans are created when the call has ended, so the request
@@ -28,29 +27,28 @@ internal sealed class CallTracer : IDisposable
     private readonly TracerProvider? _provider;
     private readonly bool _startsTraces;
 
-    public CallTracer(ServerOptions options)
+    public CallTracer(ServerOptions options, TimeProvider time, ILogger<CallTracer> logger)
     {
         if (options.Tracing is not { IsEnabled: true } settings)
             return;
 
         _startsTraces = settings.Rate > 0;
         var instance = settings.InstanceId.Length > 0 ? settings.InstanceId : options.Name;
-        _provider = Sdk.CreateTracerProviderBuilder()
-            .AddSource(_source.Name)
-            .ConfigureResource(resource => resource.AddService(settings.ServiceName, null, ProductVersion.Own, serviceInstanceId: instance))
-            .SetSampler(new ParentBasedSampler(new TraceIdRatioBasedSampler((double)settings.Rate / TracingSettings.RateMax)))
-            .AddOtlpExporter(exporter =>
-            {
-                (exporter.Endpoint, exporter.Protocol) = (settings.Address, OtlpExportProtocol.Grpc);
-
-                // An HTTP proxy cannot carry HTTP/2 without TLS.
-                if (settings.Address.Scheme == Uri.UriSchemeHttp)
-                {
-                    var timeout = TimeSpan.FromMilliseconds(exporter.TimeoutMilliseconds);
-                    exporter.HttpClientFactory = () => new(new SocketsHttpHandler { UseProxy = false }) { Timeout = timeout };
-                }
-            })
-            .Build();
+        try
+        {
+            var collector = new Collector(settings.Address, Environment.GetEnvironmentVariable);
+            _provider = Sdk.CreateTracerProviderBuilder()
+                .AddSource(_source.Name)
+                .ConfigureResource(
+                    resource => resource.AddService(settings.ServiceName, null, ProductVersion.Own, serviceInstanceId: instance))
+                .SetSampler(new ParentBasedSampler(new TraceIdRatioBasedSampler((double)settings.Rate / TracingSettings.RateMax)))
+                .AddOtlpExporter(exporter => collector.Configure(exporter, time, logger))
+                .Build();
+        }
+        catch (Exception error) // the SDK reads further variables, and does not document its exceptions
+        {
+            logger.TracingNotStarted(error.Message);
+        }
     }
 
     public bool IsOn => _provider is not null;
