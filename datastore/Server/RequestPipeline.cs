@@ -15,7 +15,7 @@ using Raft.Server.Services;
 namespace Raft.Server;
 
 /// <summary>
-/// The middleware between routing and the endpoints. Each endpoint has its own pipeline, which is built from its metadata on first use.
+/// The middleware between routing and the endpoints. Each endpoint has its own pipeline, which is built from its metadata.
 /// A request therefore passes only through the middleware that applies to it, without any metadata lookups.
 /// </summary>
 internal sealed class RequestPipeline
@@ -26,14 +26,19 @@ internal sealed class RequestPipeline
     private readonly RequestDelegate _notFound;
 
     /// <param name="runEndpoint">Runs the matched endpoint, or responds with status 404 if there is none.</param>
-    public RequestPipeline(IApplicationBuilder app, RequestDelegate runEndpoint)
+    public RequestPipeline(IApplicationBuilder app, IEnumerable<Endpoint> endpoints, RequestDelegate runEndpoint)
     {
         _app = app;
         _runEndpoint = runEndpoint;
         _notFound = Complete(
             app.New().Use(AnswerOptionsAsync).Use(UnimplementedMethods.RejectAsync).Use(Get<MetadataAdmission>().AdmitAsync));
+        foreach (var endpoint in endpoints)
+        {
+            _pipelines[endpoint] = Build(endpoint);
+        }
     }
 
+    /// <summary>Routing adds endpoints of its own, such as the one for status 405.</summary>
     public Task ServeAsync(HttpContext context) => context.GetEndpoint() is { } endpoint
         ? _pipelines.GetOrAdd(endpoint, static (endpoint, self) => self.Build(endpoint), this)(context)
         : _notFound(context);

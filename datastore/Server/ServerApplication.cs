@@ -71,8 +71,8 @@ internal static class ServerApplication
         AddServices(builder.Services, options);
 
         var app = builder.Build();
-        app.Use(next => new RequestPipeline(app, next).ServeAsync);
         MapEndpoints(app, options);
+        app.CreateRequestPathAtStart(builder.Services);
         return app;
 
         CertificateFiles? Load(TlsFiles files, string purpose, Uri[] urls)
@@ -155,6 +155,19 @@ internal static class ServerApplication
         services.AddSingleton<LeaseService>();
         services.AddSingleton<Lease.LeaseBase>(static provider => provider.GetRequiredService<LeaseService>());
         services.AddSingleton<CoordinationCalls>();
+        services.AddSingleton<WatchService>();
+        services.AddSingleton<LockService>();
+        services.AddSingleton<ElectionService>();
+        services.AddSingleton<ClusterService>();
+        services.AddSingleton<MaintenanceService>();
+        services.AddSingleton<MigrationService>();
+        services.AddSingleton<StandbyService>();
+        services.AddSingleton<SessionsService>();
+        services.AddSingleton<PasswordsService>();
+        services.AddSingleton<TenantsService>();
+        services.AddSingleton<RevisionsService>();
+        services.AddSingleton<GrpcHealthService>();
+        services.AddSingleton<BootstrapService>();
         services.Configure<HostOptions>(host => host.ShutdownTimeout = options.ShutdownTimeout);
         services.AddPeerEndpoint();
         services.AddGrpc(grpc =>
