@@ -22,6 +22,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     private const string Fourth = "2a9dbd1a";
     private const string Fifth = "1e895333";
     private const string Sixth = "4b47d555";
+    private const string Seventh = "8a455e0d";
 
     private string Current => Environment.FirstTag;
 
@@ -87,6 +88,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [InlineData(Fourth, 5)]
     [InlineData(Fifth, 6)]
     [InlineData(Sixth, 8)]
+    [InlineData(Seventh, 9)]
     public async Task Upgrades_a_release_and_rolls_back_to_it(string release, int version)
     {
         await Environment.Operator.InstallReleasedAsync(release, isFirstRelease: false);
@@ -115,6 +117,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [Theory]
     [InlineData(Fifth)]
     [InlineData(Sixth)]
+    [InlineData(Seventh)]
     public async Task Upgrading_the_operator_restarts_no_pod_and_never_empties_the_Service(string release)
     {
         await VolumeMoves.CreateOtherClassAsync(Environment);

@@ -25,6 +25,7 @@ public sealed class MixedVersionTests
     [InlineData(Release.Fourth)]
     [InlineData(Release.Fifth)]
     [InlineData(Release.Sixth)]
+    [InlineData(Release.Seventh)]
     public async Task Each_release_has_a_fixture(string commit)
     {
         var release = new Release(commit);
@@ -86,10 +87,23 @@ public sealed class MixedVersionTests
         Assert.Matches("Start the version that wrote|A newer version of this software wrote", last.Process.Output);
     }
 
+    /// <summary>The next cluster version moves this release to the test above.</summary>
+    [Theory]
+    [InlineData(Release.Seventh)]
+    public async Task A_release_with_the_latest_cluster_version_can_return_without_a_hold(string release)
+    {
+        var old = new Release(release).Server.With("--log-retention=0");
+        await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
+        await cluster.WaitForLatestVersionAsync();
+
+        await RollAsync(cluster, WithoutSpareLog, old, WithoutSpareLog);
+    }
+
     /// <summary>Before cluster version 7, a change of the roles rejects the writes that are in flight.</summary>
     [Theory]
     [InlineData(Release.Fifth, true)]
     [InlineData(Release.Sixth, false)]
+    [InlineData(Release.Seventh, false)]
     public async Task Old_and_new_members_keep_the_same_data_while_users_change_under_writes(string release, bool rejectsWrites)
     {
         await using var cluster = await LocalCluster.StartAsync(new Release(release).Server, size: 3);

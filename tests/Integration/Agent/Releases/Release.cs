@@ -16,6 +16,7 @@ internal sealed record Release(string Commit)
     public const string Fourth = "2a9dbd1a";
     public const string Fifth = "1e895333";
     public const string Sixth = "4b47d555";
+    public const string Seventh = "8a455e0d";
 
     public ServerProgram Server => ServerProgram.Raft with { Path = FindProgram("Server") };
 

@@ -35,6 +35,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Fifth, "killed")]
     [InlineData(Release.Sixth, "stopped")]
     [InlineData(Release.Sixth, "killed")]
+    [InlineData(Release.Seventh, "stopped")]
+    [InlineData(Release.Seventh, "killed")]
     public async Task Opens_a_data_directory(string release, string directory)
     {
         UseDirectory(release, directory);
@@ -51,6 +53,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [Theory]
     [InlineData(Release.Sixth, "standby")]
     [InlineData(Release.Sixth, "frozen")]
+    [InlineData(Release.Seventh, "standby")]
+    [InlineData(Release.Seventh, "frozen")]
     public async Task A_standby_and_a_frozen_source_reject_writes_until_they_are_forced_to_serve(string release, string directory)
     {
         UseDirectory(release, directory);
@@ -122,6 +126,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Fourth)]
     [InlineData(Release.Fifth)]
     [InlineData(Release.Sixth)]
+    [InlineData(Release.Seventh)]
     public async Task Restores_a_snapshot(string release)
     {
         new Release(release).ExtractFixture(_cluster.Folder);
@@ -146,6 +151,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Fifth, "encrypted")]
     [InlineData(Release.Sixth, "plain")]
     [InlineData(Release.Sixth, "encrypted")]
+    [InlineData(Release.Seventh, "plain")]
+    [InlineData(Release.Seventh, "encrypted")]
     public async Task Verifies_and_restores_a_backup_with_its_archived_log(string release, string name)
     {
         new Release(release).ExtractFixture(_cluster.Folder);

@@ -21,6 +21,7 @@ public sealed partial class ReleasedSalvageTests : IAsyncDisposable
     [InlineData(Release.Fourth)]
     [InlineData(Release.Fifth)]
     [InlineData(Release.Sixth)]
+    [InlineData(Release.Seventh)]
     public async Task Salvages_all_data_of_a_release(string release)
     {
         new Release(release).ExtractFixture(_cluster.Folder);

@@ -17,11 +17,9 @@ internal sealed class CachingClients : IAsyncDisposable
     public CachingClients(
         TestbedSetup setup, IReadOnlyList<TestbedMember> members, RangeRequest range, long emptyAt, Action<string> reportViolation)
     {
-        // Up to 0.5.0, RangeStream names too late a revision.
-        var streaming = members.Where(member => !setup.StartsWithPreviousRelease(member.Index)).ToList();
         IListForm[] forms =
         [
-            GrpcListForm.Whole(members), GrpcListForm.Paged(members), GrpcListForm.Streamed(streaming),
+            GrpcListForm.Whole(members), GrpcListForm.Paged(members), GrpcListForm.Streamed(members),
             new JsonListForm(members, setup.HasUsers),
         ];
         _clients = [.. forms.Select((form, number) => new CachingClient(form, range, emptyAt, new(setup.Seed + number), reportViolation))];
