@@ -53,6 +53,9 @@ public sealed record ActiveJobStatus
 
     [Description("Time from which the deadline of the Job is measured.")]
     public DateTime StartedAt { get; set; }
+
+    [Description("True if a ResourceQuota requires limits.")]
+    public bool? NeedsLimits { get; set; }
 }
 
 public sealed record FailedJobStatus

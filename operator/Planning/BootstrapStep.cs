@@ -24,6 +24,13 @@ internal abstract record BootstrapStep(string Reason) : Step(Reason)
         public override bool IsDestructive => true;
     }
 
+    /// <summary>Deletes a Job whose pod a ResourceQuota has rejected, and creates another.</summary>
+    public sealed record ReplaceRestoreJob(string Uid, V1Job Job) : BootstrapStep("a ResourceQuota requires limits for the agent's pod")
+    {
+        /// <inheritdoc cref="StartRestore.IsDestructive"/>
+        public override bool IsDestructive => true;
+    }
+
     /// <summary>Deletes the Job after the member has been initialized.</summary>
     public sealed record CompleteRestore(string Reason, string Uid, bool SkippedDamage) : BootstrapStep(Reason)
     {

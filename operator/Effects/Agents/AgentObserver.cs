@@ -34,7 +34,7 @@ internal sealed class AgentObserver(IKubernetesClient kubernetes, IEnumerable<II
         return pod is null && view.Failure is null && time.GetUtcNow() - view.CreatedAt >= PodCreationTime
             && await WarningEvents.FindLatestAsync(kubernetes.ApiClient, job.Namespace(), job.Uid(), cancellationToken)
                 .ConfigureAwait(false) is { } warning
-                ? view with { StartProblem = new("PodNotCreated", $"Job {name} has no pod: {warning}") }
+                ? view with { StartProblem = AgentProblem.OfRejection(job, $"Job {name} has no pod: {warning}") }
                 : view;
     }
 

@@ -20,6 +20,7 @@ internal sealed class BootstrapExecutor(IdentityRecorder recorder, VolumeWriter 
             BootstrapStep.StartRestore start => StartRestoreAsync(live, start, cancellationToken),
             BootstrapStep.CheckSource check => agents.CreateAsync(check.Job, cancellationToken),
             BootstrapStep.DeleteRestoreJob job => agents.DeleteAsync<V1Job>(names.Namespace, names.RestoreJob, job.Uid, cancellationToken),
+            BootstrapStep.ReplaceRestoreJob job => ReplaceAsync(job, cancellationToken),
             BootstrapStep.CompleteRestore job => agents.DeleteAsync<V1Job>(names.Namespace, names.RestoreJob, job.Uid, cancellationToken),
             BootstrapStep.ApplyMirror mirror => agents.ApplyAsync(mirror.Deployment, cancellationToken),
             BootstrapStep.EndMigration => recorder.RecordMirrorEndedAsync(live, cancellationToken),
@@ -28,6 +29,12 @@ internal sealed class BootstrapExecutor(IdentityRecorder recorder, VolumeWriter 
             _ => throw new ArgumentException($"unknown step {step.GetType().Name}", nameof(step)),
         };
         await execution.ConfigureAwait(false);
+    }
+
+    private async Task ReplaceAsync(BootstrapStep.ReplaceRestoreJob step, CancellationToken cancellationToken)
+    {
+        await agents.DeleteAsync<V1Job>(step.Job.Namespace(), step.Job.Name(), step.Uid, cancellationToken).ConfigureAwait(false);
+        await agents.CreateAsync(step.Job, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task StartRestoreAsync(RaftCluster live, BootstrapStep.StartRestore step, CancellationToken cancellationToken)

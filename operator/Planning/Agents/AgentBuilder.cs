@@ -20,24 +20,10 @@ internal static class AgentBuilder
 
     private static readonly string[] LostNodeTaints = ["node.kubernetes.io/unreachable", "node.kubernetes.io/not-ready"];
 
-    public static readonly ResourceRequirementsSpec DefaultResources = new()
+    private static readonly ResourceRequirementsSpec DefaultResources = new()
     {
         Requests = new Dictionary<string, string> { ["cpu"] = "50m", ["memory"] = "128Mi" },
     };
-
-    /// <summary>Adds the limits for CPU and memory that are missing, as a ResourceQuota may demand. None is below its request.</summary>
-    public static ResourceRequirementsSpec WithLimits(ResourceRequirementsSpec? given, string cpu, string memory)
-    {
-        given ??= DefaultResources;
-        var limits = given.Limits?.ToDictionary() ?? [];
-        foreach (var (name, least) in ((string, string)[])[("cpu", cpu), ("memory", memory)])
-        {
-            var requested = given.Requests?.AsReadOnly().GetValueOrDefault(name) ?? least;
-            limits.TryAdd(name, new[] { least, requested }.MaxBy(text => new ResourceQuantity(text).ToDecimal())!);
-        }
-
-        return new() { Requests = given.Requests, Limits = limits };
-    }
 
     /// <summary>Builds a Job that makes one attempt. The operator decides whether to retry.</summary>
     public static V1Job Job(AgentWorkload workload, AgentImage image)
@@ -54,8 +40,15 @@ internal static class AgentBuilder
         };
     }
 
+    /// <summary>Builds a Job that has the name of an existing one, and the limits that this one has shown to be necessary.</summary>
+    public static V1Job Job(AgentWorkload workload, AgentImage image, AgentJobView? existing) =>
+        AgentLimits.Fit(workload, existing, fitted => Job(fitted, image));
+
     /// <summary>Builds a Deployment with one replica, which serves its status.</summary>
-    public static V1Deployment Deployment(AgentWorkload workload, AgentImage image)
+    public static V1Deployment Deployment(AgentWorkload workload, AgentImage image, AgentDeploymentView? existing) =>
+        AgentLimits.Fit(workload, existing, fitted => Deployment(fitted, image));
+
+    private static V1Deployment Deployment(AgentWorkload workload, AgentImage image)
     {
         var template = Template(workload with { Work = workload.Work with { StatusUrl = StatusUrl } }, image, restartPolicy: "Always");
         return new V1Deployment
@@ -74,24 +67,19 @@ internal static class AgentBuilder
         };
     }
 
-    private static V1ObjectMeta Metadata(AgentWorkload workload, V1PodTemplateSpec template)
+    private static V1ObjectMeta Metadata(AgentWorkload workload, V1PodTemplateSpec template) => new()
     {
-        var annotations = new Dictionary<string, string>
+        Name = workload.Name,
+        NamespaceProperty = workload.Owner.Namespace(),
+        Labels = LabelsOf(workload),
+        Annotations = new Dictionary<string, string>
         {
             [AgentNames.OwnerAnnotation] = AgentNames.OwnerKey(workload.Owner),
+            [AgentNames.ResourcesAnnotation] = workload.ResourcesField,
             [Labels.TemplateHash] = TemplateHash.Of(template)!,
-        };
-        if (template.Spec.Containers[0].Resources?.Limits is not null)
-            annotations[AgentNames.LimitsAnnotation] = "true";
-        return new()
-        {
-            Name = workload.Name,
-            NamespaceProperty = workload.Owner.Namespace(),
-            Labels = LabelsOf(workload),
-            Annotations = annotations,
-            OwnerReferences = [workload.Owner.MakeOwnerReference() with { Controller = true }],
-        };
-    }
+        },
+        OwnerReferences = [workload.Owner.MakeOwnerReference() with { Controller = true }],
+    };
 
     private static Dictionary<string, string> LabelsOf(AgentWorkload workload) => new()
     {
@@ -186,7 +174,7 @@ internal static class AgentBuilder
             Ports = workload.Work.StatusUrl is null
                 ? null
                 : [new V1ContainerPort { Name = "status", ContainerPort = AgentProtocol.StatusPort, Protocol = "TCP" }],
-            Resources = PodTemplateBuilder.Resources(resources),
+            Resources = PodTemplateBuilder.Resources(workload.NeedsLimits ? workload.Limits.AddTo(resources) : resources),
             SecurityContext = PodTemplateBuilder.ContainerSecurityContext(),
             VolumeMounts =
                 [.. AgentMounts.Volumes(workload).Select(mount => new V1VolumeMount { Name = mount.Volume.Name, MountPath = mount.Path })],

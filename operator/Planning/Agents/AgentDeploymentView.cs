@@ -5,7 +5,7 @@ using k8s.Models;
 namespace Raft.Operator.Planning.Agents;
 
 /// <summary>The state of an agent Deployment and its pod.</summary>
-internal sealed record AgentDeploymentView(string Name, string Uid)
+internal sealed record AgentDeploymentView(string Name, string Uid) : IAgentView
 {
     /// <inheritdoc cref="AgentJobView.OwnerUid"/>
     public string? OwnerUid { get; init; }
@@ -18,7 +18,7 @@ internal sealed record AgentDeploymentView(string Name, string Uid)
     /// <summary>The reason why no pod is running, if Kubernetes reports one.</summary>
     public AgentProblem? StartProblem { get; init; }
 
-    public bool HasLimits { get; init; }
+    public bool HasEarlierLimits { get; init; }
 
     public static AgentDeploymentView From(V1Deployment deployment, IEnumerable<AgentPod> pods)
     {
@@ -31,9 +31,9 @@ internal sealed record AgentDeploymentView(string Name, string Uid)
         {
             OwnerUid = deployment.GetController()?.Uid,
             TemplateHash = hash,
-            HasLimits = deployment.GetAnnotation(AgentNames.LimitsAnnotation) is not null,
+            HasEarlierLimits = deployment.GetAnnotation(AgentNames.EarlierLimitsAnnotation) is not null,
             PodIp = pod?.FindContainer()?.State?.Running is null ? null : pod.Status?.PodIP,
-            StartProblem = rejected is null ? pod?.FindStartProblem() : new AgentProblem(AgentProblem.PodNotCreated, rejected.Message),
+            StartProblem = rejected is null ? pod?.FindStartProblem() : AgentProblem.OfRejection(deployment, rejected.Message),
         };
     }
 

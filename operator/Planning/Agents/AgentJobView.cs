@@ -6,7 +6,7 @@ using Raft.AgentApi;
 namespace Raft.Operator.Planning.Agents;
 
 /// <summary>The state of an agent Job and its pod.</summary>
-internal sealed record AgentJobView(string Name, string Uid)
+internal sealed record AgentJobView(string Name, string Uid) : IAgentView
 {
     /// <summary>Time after which a pod that has not started is considered stuck, even if Kubernetes does not report a problem.</summary>
     private static readonly TimeSpan SlowStart = TimeSpan.FromSeconds(45);
@@ -38,7 +38,7 @@ internal sealed record AgentJobView(string Name, string Uid)
     /// <summary>The pod's IP address, or null if the agent is not running.</summary>
     public string? PodIp { get; init; }
 
-    public bool HasLimits { get; init; }
+    public bool HasEarlierLimits { get; init; }
 
     public bool Succeeded => Result is { Failure: null };
 
@@ -57,7 +57,7 @@ internal sealed record AgentJobView(string Name, string Uid)
             OwnerUid = job.GetController()?.Uid,
             TemplateHash = job.GetAnnotation(Labels.TemplateHash),
             CreatedAt = createdAt,
-            HasLimits = job.GetAnnotation(AgentNames.LimitsAnnotation) is not null,
+            HasEarlierLimits = job.GetAnnotation(AgentNames.EarlierLimitsAnnotation) is not null,
             Terminating = job.DeletionTimestamp() is not null,
             IsRestorable = job.GetLabel(AgentNames.NoBackupLabel) is null,
             Result = result,

@@ -6,14 +6,6 @@ using Raft.AgentApi;
 
 namespace Raft.Operator.Planning.Agents;
 
-/// <param name="Reason">One word in CamelCase: an <see cref="AgentFailureReason"/>, or a reason that concerns the pod.</param>
-internal sealed record AgentProblem(string Reason, string Message)
-{
-    public const string PodNotCreated = "PodNotCreated";
-
-    public static AgentProblem Of(AgentFailure failure) => new(failure.Reason.ToString(), failure.Message);
-}
-
 /// <summary>A pod of the agent. Caches are identified by type, so this type keeps agent pods apart from member pods.</summary>
 [KubernetesEntity(Group = "", ApiVersion = "v1", Kind = V1Pod.KubeKind, PluralName = V1Pod.KubePluralName)]
 internal sealed class AgentPod : KubernetesObject, IKubernetesObject<V1ObjectMeta>

@@ -44,6 +44,20 @@ internal sealed record AgentWorkload(IKubernetesObject<V1ObjectMeta> Owner, stri
     /// <summary>Overrides the resources and limits the size of <see cref="AgentMounts.Scratch"/>.</summary>
     public VerificationPodSpec? Capacity { get; init; }
 
+    /// <summary>Whether the pod gets those of <see cref="Limits"/> that its resources lack.</summary>
+    public bool NeedsLimits { get; init; }
+
+    public AgentLimits Limits { get; init; } = AgentLimits.Default;
+
+    /// <summary>The field in which the user can change the pod's resources.</summary>
+    public string ResourcesField => (Owner, Capacity?.Resources, Store) switch
+    {
+        (RaftRollback, _, _) => "spec.pod.resources",
+        (_, not null, _) => "spec.verification.resources",
+        (_, _, { } store) => $"spec.pod.resources of RaftBackupStore {store.Name()}",
+        _ => "spec.agentPod.resources",
+    };
+
     /// <summary>Time after which Kubernetes stops a Job, even while the operator is down.</summary>
     public TimeSpan? Deadline { get; init; }
 

@@ -25,8 +25,7 @@ internal static class BootstrapWorkloads
         var rootUser = view.Observation.Secrets.FirstOrDefault(secret => secret.Name == CertificateNames.Of(cluster).Client)?.CommonName;
         if (RestoreSource.IsImport(cluster))
         {
-            var follow = Follow(
-                cluster, observed.Job is { HasLimits: false, Failure: null, StartProblem: not { Reason: AgentProblem.PodNotCreated } });
+            var follow = Follow(cluster);
             var import = new ImportTask((FollowTask)follow.Work, member, clusterId.Value, memberId.Value, AgentMounts.Scratch)
             {
                 StatusUrl = AgentBuilder.StatusUrl,
@@ -62,9 +61,7 @@ internal static class BootstrapWorkloads
         };
     }
 
-    /// <summary>The default limits suit any store, because the agent streams the import, and spools a backlog to disk.</summary>
-    /// <param name="keepsNoLimits">Whether the pod of an earlier operator runs without limits. It then gets no default ones.</param>
-    public static AgentWorkload Follow(RaftCluster cluster, bool keepsNoLimits)
+    public static AgentWorkload Follow(RaftCluster cluster)
     {
         var spec = cluster.Spec.Bootstrap!.Follow!;
         var (tls, user) = (spec.TlsSecretRef?.Name, spec.UserSecretRef?.Name);
@@ -74,9 +71,7 @@ internal static class BootstrapWorkloads
         };
         return new AgentWorkload(cluster, ClusterNames.Of(cluster).FollowDeployment, task)
         {
-            Capacity = keepsNoLimits || cluster.Spec.AgentPod?.Resources is not null
-                ? null
-                : new() { Resources = AgentBuilder.WithLimits(given: null, cpu: "2", memory: "1Gi") },
+            Limits = AgentLimits.Standby,
             Cluster = cluster,
             Secrets = [.. AgentMounts.ClientSecrets(cluster), .. new[] { tls, user }.OfType<string>()],
         };
@@ -84,7 +79,7 @@ internal static class BootstrapWorkloads
 
     public static AgentWorkload Successor(RaftCluster cluster, ClusterId promoted)
     {
-        var follow = Follow(cluster, keepsNoLimits: false);
+        var follow = Follow(cluster);
         var task = new SuccessorTask((FollowTask)follow.Work, promoted.Value);
         return follow with { Name = ClusterNames.Of(cluster).RestoreJob, Work = task, HasOptionalSecrets = true };
     }

@@ -25,7 +25,7 @@ internal static class MirrorRule
         if (observed.Image is not { } image || observed.Mirror != owned)
             return null;
 
-        var desired = AgentBuilder.Deployment(BootstrapWorkloads.Mirror(cluster, etcd), image);
+        var desired = AgentBuilder.Deployment(BootstrapWorkloads.Mirror(cluster, etcd), image, owned);
         return owned?.Matches(desired) == true ? null : new BootstrapStep.ApplyMirror(Describe(view), desired);
     }
 

@@ -49,16 +49,15 @@ internal static class RestoreRule
             return new Step.Wait($"the restore is waiting for {first.Name} to start", RequeueIntervals.Short);
 
         var (clusterId, memberId) = (view.ClusterId!.Value, MemberId.Parse(view.Status.FirstMemberId)!.Value);
-        var desired = AgentBuilder.Job(BootstrapWorkloads.Restore(view, first, clusterId, memberId), view.Observation.Bootstrap.Image!);
+        var workload = BootstrapWorkloads.Restore(view, first, clusterId, memberId);
+        var desired = AgentBuilder.Job(workload, view.Observation.Bootstrap.Image!, job);
         if (view.Observation.Bootstrap.Job is { Terminating: true })
             return new Step.Wait($"the previous Job {desired.Name()} is being deleted", RequeueIntervals.Short);
         if (job is null)
             return new BootstrapStep.StartRestore($"restoring {first.Name}", desired, volume.Name, volume.Uid, clusterId, memberId);
-        if (job.TemplateHash != desired.GetAnnotation(Labels.TemplateHash))
-            return new BootstrapStep.DeleteRestoreJob("restarting the restore, because its settings or its member have changed", job.Uid);
-        return job.Succeeded || volume.MemberId != memberId
-            ? new BootstrapStep.DeleteRestoreJob($"restarting the restore, because {first.Name} has lost its volume", job.Uid)
-            : Supervise(view, job);
+        if (job.Succeeded || volume.MemberId != memberId)
+            return new BootstrapStep.DeleteRestoreJob($"restarting the restore, because {first.Name} has lost its volume", job.Uid);
+        return Update(job, desired, "restarting the restore, because its settings or its member have changed") ?? Supervise(view, job);
     }
 
     /// <summary>Returns the reason the restore cannot start or has failed, or null if there is none.</summary>
@@ -68,6 +67,12 @@ internal static class RestoreRule
 
     public static AgentJobView? FindJob(ClusterView view) =>
         view.Observation.Bootstrap.Job is { Terminating: false } job && job.OwnerUid == view.Desired.Uid ? job : null;
+
+    /// <summary>Returns null if the Job is as desired. The need for limits is known only while the rejected Job exists.</summary>
+    public static Step? Update(AgentJobView job, V1Job desired, string reason) =>
+        job.TemplateHash == desired.GetAnnotation(Labels.TemplateHash) ? null
+        : job.StartProblem?.DemandsLimits == true ? new BootstrapStep.ReplaceRestoreJob(job.Uid, desired)
+        : new BootstrapStep.DeleteRestoreJob(reason, job.Uid);
 
     private static Step Supervise(ClusterView view, AgentJobView job)
     {

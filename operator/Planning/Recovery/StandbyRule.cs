@@ -35,8 +35,7 @@ internal static class StandbyRule
         if (own is not null && view.StandbyStatus.IsPromoting() && view.Standby is null or { HasAgent: true, IsUnwatched: false })
             return null;
 
-        var keepsNoLimits = own is { HasLimits: false, StartProblem: not { Reason: AgentProblem.PodNotCreated } };
-        var desired = AgentBuilder.Deployment(BootstrapWorkloads.Follow(cluster, keepsNoLimits), image);
+        var desired = AgentBuilder.Deployment(BootstrapWorkloads.Follow(cluster), image, own);
         return own?.Matches(desired) == true ? null : new StandbyStep.ApplyFollowAgent("running the agent for the source", desired);
     }
 

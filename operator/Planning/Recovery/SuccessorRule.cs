@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using k8s.Models;
 using Raft.Operator.Planning.Agents;
 using Raft.Operator.Planning.Rules;
 
@@ -12,6 +11,8 @@ namespace Raft.Operator.Planning.Recovery;
 /// </summary>
 internal static class SuccessorRule
 {
+    private const string Repeating = "repeating the check for a successor";
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(20);
 
     /// <summary>The result is needed until the members have started. Nothing reads the Job afterwards, so Kubernetes deletes it.</summary>
@@ -29,14 +30,15 @@ internal static class SuccessorRule
         if (job is null && observed.Job is not null)
             return Wait($"Job {observed.Job.Name} must be deleted first");
 
-        var desired = AgentBuilder.Job(BootstrapWorkloads.Successor(view.Desired.Cluster, StandbyRecordRule.FindClusterId(view)), image);
+        var workload = BootstrapWorkloads.Successor(view.Desired.Cluster, StandbyRecordRule.FindClusterId(view));
+        var desired = AgentBuilder.Job(workload, image, job);
         desired.Spec.TtlSecondsAfterFinished = (int)JobLifetime.TotalSeconds;
         if (job is null)
             return new BootstrapStep.CheckSource("checking that no standby has replaced the retained cluster", desired);
-        var isDue = job.Failure is not null && view.Now - (job.FinishedAt ?? job.CreatedAt) >= RetryDelay;
-        return isDue || job.TemplateHash != desired.GetAnnotation(Labels.TemplateHash)
-            ? new BootstrapStep.DeleteRestoreJob("repeating the check for a successor", job.Uid)
-            : Wait($"Job {job.Name} checks that no standby has replaced the retained cluster");
+        if (job.Failure is not null && view.Now - (job.FinishedAt ?? job.CreatedAt) >= RetryDelay)
+            return new BootstrapStep.DeleteRestoreJob(Repeating, job.Uid);
+        return RestoreRule.Update(job, desired, Repeating)
+            ?? Wait(job.StartProblem?.Message ?? $"Job {job.Name} checks that no standby has replaced the retained cluster");
     }
 
     private static Step.Wait Wait(string cause) =>

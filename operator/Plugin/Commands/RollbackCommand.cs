@@ -134,7 +134,7 @@ internal static partial class RollbackCommand
         {
             BackupPhases.Failed => throw new PluginException(Ready(status)!.Message),
             BackupPhases.Completed => null,
-            not null when Ready(status) is { Reason: "PodNotCreated" } rejection =>
+            not null when Ready(status) is { Reason: "PodNotCreated" or "LimitsRequired" } rejection =>
                 $"{rejection.Message}; waiting until that is corrected. For a pod of another size, use --limits",
             not null => status.Progress?.Stage == untilStage ? null : Ready(status)!.Message,
             _ => DateTime.UtcNow < deadline

@@ -195,6 +195,9 @@ spec:
                           type: string
                           format: date-time
                           description: Time from which the deadline of the Job is measured.
+                        needsLimits:
+                          type: boolean
+                          description: True if a ResourceQuota requires limits.
                       description: The Job that is starting or running.
                     failures:
                       type: array

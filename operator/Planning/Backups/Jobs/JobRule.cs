@@ -26,9 +26,6 @@ internal abstract class JobRule<TView, TStatus>(string purpose)
     /// <summary>Whether to cancel a running Job because its result is no longer needed.</summary>
     public virtual bool IsObsolete(TView view, ActiveJobStatus job) => false;
 
-    /// <summary>Returns a reason to give up the active Job earlier than <see cref="AttemptRule"/> would.</summary>
-    public virtual AgentProblem? FindFailure(TView view) => null;
-
     public virtual BackupPlan<TStatus> OnStarted(TView view, TStatus status, ActiveJobStatus job) => new(status);
 
     /// <summary>Applies a successful result. Returns null if the result lacks the data that this task must produce.</summary>

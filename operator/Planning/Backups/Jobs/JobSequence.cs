@@ -50,7 +50,7 @@ internal sealed class JobSequence<TView, TStatus>(params JobRule<TView, TStatus>
             var jobs = view.Status.Jobs ?? new AgentJobsStatus();
             var job = new ActiveJobStatus
             {
-                Name = AgentNames.Join(view.Owner.Name(), $"{rule.Purpose}-{AgentNames.Hash($"{view.Owner.Uid()}/{jobs.Started}")}"),
+                Name = GetNextName(view, rule.Purpose, jobs),
                 Purpose = rule.Purpose,
                 Store = due.Store,
                 Trigger = due.Trigger,
@@ -66,23 +66,40 @@ internal sealed class JobSequence<TView, TStatus>(params JobRule<TView, TStatus>
     {
         if (rules.FirstOrDefault(rule => rule.Purpose == active.Purpose) is not { } rule || rule.IsObsolete(view, active))
             return new(view.Status.WithActiveJob(null));
-        if ((AttemptRule.FindFailure(view, active) ?? rule.FindFailure(view)) is { } problem)
+        if (AttemptRule.FindFailure(view, active) is { } problem)
             return Fail(view, rule, active, problem);
         return view.Observed.ActiveJob switch
         {
             null => Create(view, rule, active),
             { Result: { } result } => rule.OnSucceeded(view, view.Status.WithOutcome(active, failure: null), active, result)
                 ?? Fail(view, rule, active, new AgentProblem("InvalidResult", $"the result of Job {active.Name} is incomplete")),
+            { StartProblem.DemandsLimits: true } when active.NeedsLimits is null => RepeatWithLimits(view, active),
             var job when active.Uid is null => new(view.Status.WithActiveJob(active with { Uid = job.Uid })),
             _ => null,
         };
+    }
+
+    private static string GetNextName(TView view, string purpose, AgentJobsStatus jobs) =>
+        AgentNames.Join(view.Owner.Name(), $"{purpose}-{AgentNames.Hash($"{view.Owner.Uid()}/{jobs.Started}")}");
+
+    /// <summary>The attempt continues with another Job, so the rejection does not count as a failure.</summary>
+    private static BackupPlan<TStatus> RepeatWithLimits(TView view, ActiveJobStatus active)
+    {
+        var jobs = view.Status.Jobs!;
+        var next = active with { Name = GetNextName(view, active.Purpose, jobs), Uid = null, NeedsLimits = true };
+        return new(view.Status with { Jobs = jobs with { Started = jobs.Started + 1, Active = next } });
     }
 
     private static BackupPlan<TStatus> Create(TView view, JobRule<TView, TStatus> rule, ActiveJobStatus active)
     {
         if (rule.FindDue(view).FirstOrDefault(due => (due.Store, due.Trigger) == (active.Store, active.Trigger)) is not { } due)
             return new(view.Status.WithActiveJob(null));
-        var workload = due.Build(active.Name) with { Deadline = view.Deadline, Expiry = active.StartedAt + Lifetime };
+        var workload = due.Build(active.Name) with
+        {
+            Deadline = view.Deadline,
+            Expiry = active.StartedAt + Lifetime,
+            NeedsLimits = active.NeedsLimits == true,
+        };
         return view.Execute(new BackupStep.CreateJob(AgentBuilder.Job(workload, view.Observed.Image)));
     }
 

@@ -25,7 +25,12 @@ internal static class RollbackPlanner
             status = RollbackStatus.WithProgress(status, report, view.Now);
 
         var (phase, ready) = Assess(view, status);
-        status = status with { Phase = phase, Undo = status.RequestedRevision is { } revision ? DescribeUndo(view, revision) : null };
+        status = status with
+        {
+            Phase = phase,
+            Undo = status.RequestedRevision is { } revision ? DescribeUndo(view, revision) : null,
+            NeedsLimits = status.Jobs?.Active?.NeedsLimits ?? status.NeedsLimits,
+        };
         return (plan with { Status = view.WithConditions(status, ReadyState.Of(ready, isStalled: phase == BackupPhases.Failed)) })
             .RequeueAtEarliest(view.Now, isRunning ? view.Now.AddSeconds(1) : Sequence.NextCheck(view));
     }

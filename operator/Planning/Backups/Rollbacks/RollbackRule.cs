@@ -13,8 +13,6 @@ internal sealed class RollbackRule() : JobRule<RollbackView, RaftRollbackStatus>
 {
     public const int AttemptsMax = 5;
 
-    private const string LimitsRequired = "LimitsRequired";
-
     public override TimeSpan RetryDelayMax => TimeSpan.FromSeconds(30);
 
     public override IEnumerable<DueJob> FindDue(RollbackView view)
@@ -34,23 +32,14 @@ internal sealed class RollbackRule() : JobRule<RollbackView, RaftRollbackStatus>
             Values = spec.ValuesTokenHash is { } hash ? new(hash) : null,
             StatusUrl = AgentBuilder.StatusUrl,
         };
-        var needsLimits = view.Status.NeedsLimits == true;
-        var pod = store is null ? cluster.Spec.AgentPod : store.Spec.Pod;
-        var trigger = $"{view.Owner.Generation()}{(needsLimits ? " with limits" : "")}";
-        yield return new DueJob(store?.Name() ?? "", trigger, name => new(view.Owner, name, task)
+        yield return new DueJob(store?.Name() ?? "", $"{view.Owner.Generation()}", name => new(view.Owner, name, task)
         {
             Store = store,
             Cluster = cluster,
-            Capacity = needsLimits ? new() { VolumeSize = spec.Pod?.VolumeSize, Resources = WithLimits(view, pod) } : spec.Pod,
+            Capacity = spec.Pod,
             Secrets = AgentMounts.ClientSecrets(cluster),
         });
     }
-
-    /// <summary>Limits are added only where a ResourceQuota demands them, because elsewhere, a LimitRange could reject them.</summary>
-    public override AgentProblem? FindFailure(RollbackView view) => view.Status.NeedsLimits is null
-        && view.Observed.ActiveJob?.StartProblem?.Message.Contains("must specify", StringComparison.Ordinal) == true
-            ? new(LimitsRequired, "a ResourceQuota requires limits for the pod")
-            : null;
 
     public override BackupPlan<RaftRollbackStatus>? OnSucceeded(
         RollbackView view, RaftRollbackStatus status, ActiveJobStatus job, AgentResult result)
@@ -65,9 +54,6 @@ internal sealed class RollbackRule() : JobRule<RollbackView, RaftRollbackStatus>
 
     public override BackupPlan<RaftRollbackStatus> OnFailed(RollbackView view, RaftRollbackStatus status, FailedJobStatus failure)
     {
-        if (failure.Reason == LimitsRequired)
-            return (status with { NeedsLimits = true }).ToPlan();
-
         // Anything else needs a person. A retry that succeeded hours later would surprise them.
         var reported = view.Observed.ActiveJob?.Result;
         var isTemporary = reported?.Failure?.Reason is null or AgentFailureReason.Interrupted or AgentFailureReason.MemberUnavailable
@@ -80,8 +66,4 @@ internal sealed class RollbackRule() : JobRule<RollbackView, RaftRollbackStatus>
             ? status.ToPlan().WithWarning("RollbackAttemptFailed", $"attempt {failure.Count} of {AttemptsMax} failed: {failure.Message}")
             : (status with { FailedAt = view.Now }).ToPlan().WithWarning("RollbackFailed", failure.Message);
     }
-
-    /// <summary>Adds the missing limits. They are small, so that they fit into the rest of a quota.</summary>
-    private static ResourceRequirementsSpec WithLimits(RollbackView view, AgentPodSpec? pod) =>
-        AgentBuilder.WithLimits(view.Spec.Pod?.Resources ?? pod?.Resources, cpu: "500m", memory: "512Mi");
 }

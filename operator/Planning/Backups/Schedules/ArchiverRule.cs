@@ -29,7 +29,7 @@ internal static class ArchiverRule
             Store = store,
             Secrets = AgentMounts.ClientSecrets(cluster),
         };
-        var desired = AgentBuilder.Deployment(workload, view.Observed.Image);
+        var desired = AgentBuilder.Deployment(workload, view.Observed.Image, view.Archiver);
         return view.Archiver?.Matches(desired) == true ? null : new BackupStep.ApplyArchiver(desired);
     }
 }

@@ -28,16 +28,19 @@ public sealed class ApiServer : IAsyncLifetime
     /// <summary>The directory with kube-apiserver, or null for the current version.</summary>
     public string? Binaries { get; init; }
 
+    /// <summary>The controllers of kube-controller-manager that run, separated by commas. If null, none does.</summary>
+    public string? Controllers { get; init; }
+
     /// <summary>A client with all permissions.</summary>
     public IKubernetes Admin { get; private set; } = null!;
 
     /// <summary>The API server's port on 127.0.0.1.</summary>
     public int Port => _processes.Port;
 
-    /// <summary>A kubeconfig with all permissions.</summary>
     /// <summary>The flags for a store that is already running. If null, etcd is started.</summary>
     public string[]? StoreFlags { get; init; }
 
+    /// <summary>A kubeconfig with all permissions.</summary>
     public string Kubeconfig => _processes.Kubeconfig;
 
     public async ValueTask InitializeAsync()
@@ -77,6 +80,12 @@ public sealed class ApiServer : IAsyncLifetime
         Admin = _processes.NewClient(AdminToken);
         await _processes.WriteKubeconfigAsync(AdminToken);
         await Until.TrueAsync("the API server is ready", StartTimeout, ReadyAsync);
+        if (Controllers is not null)
+        {
+            _processes.Start(
+                Path.Combine(binaries, "kube-controller-manager"),
+                $"--kubeconfig={Kubeconfig}", $"--controllers={Controllers}", "--leader-elect=false", "--secure-port=0");
+        }
     }
 
     /// <summary>Creates a client with the permissions that the chart grants to the operator.</summary>

@@ -2,7 +2,6 @@
 
 using k8s.Models;
 using Raft.Operator.Api;
-using Raft.Operator.Planning.Agents;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Planning.Tests.Pairs;
 using Raft.Operator.Planning.Tests.Simulated;
@@ -95,6 +94,18 @@ public sealed class StandbyLifeTests
     }
 
     [Fact]
+    public void A_promoted_cluster_checks_for_a_successor_under_a_quota()
+    {
+        var run = Promote();
+        run.Agent.HasQuota = true;
+
+        run.Reapply();
+        run.Settle();
+
+        Assert.Single(run.Steps.OfType<BootstrapStep.ReplaceRestoreJob>());
+    }
+
+    [Fact]
     public void A_frozen_source_names_the_way_back_first_and_stays_frozen_when_it_is_reapplied_as_a_standby()
     {
         var run = Freeze();
@@ -141,39 +152,22 @@ public sealed class StandbyLifeTests
         Assert.Equal((null, true), (Read(run, ConditionTypes.Stalled), Read(run, ConditionTypes.Following)!.Status));
     }
 
-    [Theory]
-    [InlineData(null, true)]
-    [InlineData("", false)]
-    [InlineData(AgentProblem.PodNotCreated, true)]
-    public void The_agent_gets_limits_unless_it_already_runs_without_any(string? problem, bool hasLimits)
-    {
-        var existing = problem is null ? null : new AgentDeploymentView("follow", "uid")
-        {
-            OwnerUid = TestResources.ClusterUid,
-            StartProblem = problem == "" ? null : new(problem, "exceeded quota"),
-        };
-
-        var limits = PlanAgent(existing, pod: null).Spec.Containers[0].Resources.Limits;
-
-        Assert.Equal(hasLimits ? ["cpu", "memory"] : [], limits?.Keys.Order().ToArray() ?? []);
-    }
-
     [Fact]
     public void The_agent_gets_the_settings_from_the_spec()
     {
         Dictionary<string, string> team = new() { ["team"] = "a" }, memory = new() { ["memory"] = "3Gi" };
 
-        var template = PlanAgent(existing: null, new() { Labels = team, NodeSelector = team, Resources = new() { Limits = memory } });
+        var template = PlanAgent(new() { Labels = team, NodeSelector = team, Resources = new() { Limits = memory } });
 
         Assert.Equal(("a", "a"), (template.Metadata.Labels["team"], template.Spec.NodeSelector["team"]));
         Assert.Equal(new("3Gi"), Assert.Single(template.Spec.Containers[0].Resources.Limits).Value);
     }
 
-    private static V1PodTemplateSpec PlanAgent(AgentDeploymentView? existing, AgentPodSpec? pod) =>
+    private static V1PodTemplateSpec PlanAgent(AgentPodSpec pod) =>
         new ObservationBuilder(TestResources.Cluster(
             configure: spec => (spec.Bootstrap, spec.AgentPod, spec.DisruptionBudget.Enabled) = (Source, pod, false)))
         {
-            Bootstrap = new() { Image = new("agent:1"), FollowAgent = existing },
+            Bootstrap = new() { Image = new("agent:1") },
         }.WithStandby(new(new() { Phase = StandbyPhases.Following })).PlanStep<StandbyStep.ApplyFollowAgent>().Deployment.Spec.Template;
 
     private static Finding? Read(OperatorSimulation run, string type) => Finding.Read(run.Cluster.Status.Conditions, type);

@@ -146,13 +146,15 @@ public sealed class RollbackPlannerTests
     public void Adds_limits_only_if_a_quota_demands_them()
     {
         _world.Hangs = task => task is RollbackTask;
-        _world.AddRollback(spec => spec.Pod = new() { Resources = new() { Requests = new Dictionary<string, string> { ["cpu"] = "2" } } });
+        var rollback = _world.AddRollback(
+            spec => spec.Pod = new() { Resources = new() { Requests = new Dictionary<string, string> { ["cpu"] = "2" } } });
         _world.Run(seconds: 5);
         Assert.Empty(Limits());
 
-        _world.StartProblem = new("PodNotCreated", "failed quota: q: must specify limits.memory for: agent");
+        _world.StartProblem = new("LimitsRequired", "must specify limits.memory");
         _world.Run(seconds: 1);
         Assert.Equal(["[cpu, 2]", "[memory, 512Mi]"], Limits());
+        Assert.Equal((true, null), (rollback.Status.NeedsLimits, rollback.Status.Jobs!.Failures));
 
         IEnumerable<string> Limits() =>
             _world.All<V1Job>().Single().Spec.Template.Spec.Containers[0].Resources.Limits?.Select(limit => $"{limit}") ?? [];

@@ -57,6 +57,10 @@ internal sealed class RecoveryEffects(OperatorSimulation simulation)
             case BootstrapStep.DeleteRestoreJob job when !isInterrupted:
                 simulation.Agent.Delete(job.Uid);
                 break;
+            case BootstrapStep.ReplaceRestoreJob check when !isInterrupted:
+                simulation.Agent.Delete(check.Uid);
+                simulation.Agent.Check(check.Job);
+                break;
             case BootstrapStep.CompleteRestore job when !isInterrupted:
                 simulation.Agent.Delete(job.Uid);
                 break;

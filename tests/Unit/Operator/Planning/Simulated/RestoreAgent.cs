@@ -33,6 +33,9 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
 
     public bool HasSuccessor { get; set; }
 
+    /// <summary>Whether a ResourceQuota demands limits from the check for a successor.</summary>
+    public bool HasQuota { get; set; }
+
     public long? ReachableIndex { get; set; }
 
     public string? Warning { get; set; }
@@ -76,7 +79,9 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
     {
         var cached = job with { Spec = null };
         Job ??= AgentJobView.From(cached, pod: null, isNodeLost: false, kubernetes.Now) with { Uid = kubernetes.NextUid() };
-        if (Defect is { } defect)
+        if (HasQuota && job.Spec.Template.Spec.Containers[0].Resources.Limits is null)
+            Job = Job with { StartProblem = AgentProblem.OfRejection(job, "must specify limits.cpu") };
+        else if (Defect is { } defect)
             Fail(defect);
         else
             Job = Job with { Result = new() { IsReplaced = HasSuccessor } };
@@ -93,7 +98,7 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
 
     public void Tick()
     {
-        if (Job is not { Result: null })
+        if (Job is not { Result: null, StartProblem: null })
             return;
         var task = Attempts[^1];
         if (Defect is { } defect)
