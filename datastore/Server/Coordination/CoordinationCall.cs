@@ -92,7 +92,7 @@ internal sealed class CoordinationCall(
     /// Creates a watch on this member's store without permission checks. The caller must first verify read permission by calling
     /// <see cref="ReadQueueAsync"/>.
     /// </summary>
-    public KeyWatch Watch() => new(member.Node.Watches, watches, context.GetHttpContext());
+    public KeyWatch Watch() => new(member, watches, context.GetHttpContext());
 
     /// <summary>Returns a check that throws once a <see cref="DeclaredUser"/> can no longer read the range.</summary>
     /// <exception cref="RpcException">The request was rejected.</exception>

@@ -5,6 +5,7 @@ using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Server.Admission;
 using Raft.Server.Budgets;
+using Raft.Server.Lifecycle;
 using Raft.Serving.Watching;
 
 namespace Raft.Server.Coordination;
@@ -21,10 +22,10 @@ internal sealed class KeyWatch : IAsyncDisposable
     /// <summary>The memory reserved for the decoded events, if they are large.</summary>
     private Reservation? _reservation;
 
-    public KeyWatch(WatchHub hub, WatchScheduler scheduler, HttpContext context)
+    public KeyWatch(RunningMember member, WatchScheduler scheduler, HttpContext context)
     {
         (_scheduler, _context, _work) = (scheduler, context, scheduler.CreateSignal());
-        _stream = hub.OpenChannel(_work.Set);
+        _stream = member.Node.Watches.OpenChannel(_work.Set, member.Fleet.Defer(_work.Release));
     }
 
     /// <summary>Watches a key or a key range, starting at the given revision.</summary>

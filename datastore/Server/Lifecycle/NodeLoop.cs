@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Diagnostics;
+using Raft.Consensus;
 using Raft.Storage.Log;
 
 namespace Raft.Server.Lifecycle;
@@ -30,6 +31,7 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
     private readonly Lock _iteration = new();
 
     private Node.Node? _node;
+    private Action<ConsensusStatus> _observe = static _ => { };
     private Thread? _thread;
     private volatile bool _isStopping;
 
@@ -99,8 +101,10 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
         }
     }
 
-    public void Start(Node.Node node)
+    /// <param name="observe">Called after each iteration that has done work.</param>
+    public void Start(Node.Node node, Action<ConsensusStatus> observe)
     {
+        _observe = observe;
         _node = node;
         _thread = new Thread(() => Run(node)) { Name = "raft", IsBackground = true, Priority = ThreadPriority.AboveNormal };
         _thread.Start();
@@ -172,6 +176,7 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
             if (!_isStopping && node.RunIteration())
             {
                 _hasWork = true;
+                _observe(node.Status.Consensus);
             }
         }
         finally

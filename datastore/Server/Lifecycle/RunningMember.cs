@@ -40,6 +40,8 @@ internal sealed class RunningMember : IAsyncDisposable
         (Identity, _log, Store, _transport, _loop, Node) = (identity, log, store, transport, loop, node);
         _logger = loggers.CreateLogger<RunningMember>();
         _watchLoop = new WatchLoop(node.Watches);
+        Fleet = new FleetQueue(
+            static work => ThreadPool.UnsafeQueueUserWorkItem(static action => action(), work, preferLocal: false), time);
         var processors = Environment.ProcessorCount;
         Pace = new StorePace(() => node.HasQueue || ThreadPool.PendingWorkItemCount > processors, processors, time);
         log.Synced = Pace.Delay.Add;
@@ -69,6 +71,8 @@ internal sealed class RunningMember : IAsyncDisposable
     public RocksStore Store { get; }
 
     public StorePace Pace { get; }
+
+    public FleetQueue Fleet { get; }
 
     public StateHashing Hashing { get; }
 
@@ -204,7 +208,7 @@ internal sealed class RunningMember : IAsyncDisposable
         }
 
         member._space.Report();
-        loop.Start(node);
+        loop.Start(node, status => member.Fleet.Observe(status.Applied, status.Last.Index));
         member.StartBackgroundTasks(options, directory, time);
         var damage = new DamageResponse(node, store.Damage, transport, failed, time, member._logger);
         member._tasks.StartPeriodic("Checking the files", files.RunAsync, LostFileCheck.Interval);
@@ -279,6 +283,7 @@ internal sealed class RunningMember : IAsyncDisposable
         await _transport.DisposeAsync();
         _loop.Dispose();
         _watchLoop.Dispose();
+        Fleet.Dispose();
         _log.Dispose();
         Node.Store.Dispose();
         SaveStore();

@@ -10,11 +10,6 @@ namespace Raft.Server.Lifecycle;
 /// </summary>
 internal sealed class WatchLoop : IDisposable
 {
-    /// <summary>About the CPU time that sending one message costs, however many events it has.</summary>
-    private static readonly TimeSpan MessageCost = TimeSpan.FromMicroseconds(150);
-
-    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(100);
-
     private readonly WatchHub _hub;
     private readonly Worker _events;
     private readonly Worker _history;
@@ -24,20 +19,12 @@ internal sealed class WatchLoop : IDisposable
         _hub = hub;
         _events = new Worker("watch", () =>
         {
-            // A change for many streams is sent at once, but the following ones collect while its messages leave.
-            if (PauseAfter(hub.Dispatch()) is { Ticks: > 0 } pause)
-            {
-                Thread.Sleep(pause);
-            }
-
+            hub.Dispatch();
             return false;
         });
         _history = new Worker("watch history", hub.CatchUp);
         (hub.WakeDispatch, hub.WakeCatchUp) = (_events.Wake, _history.Wake);
     }
-
-    /// <summary>Rounds down to a tenth of the longest pause, so that changes for up to 66 streams cause none.</summary>
-    public static TimeSpan PauseAfter(int streams) => PauseMax / 10 * Math.Min(10, Math.Floor(streams * MessageCost / (PauseMax / 10)));
 
     /// <summary>Stops both threads. The node must already be stopped.</summary>
     public void Dispose()

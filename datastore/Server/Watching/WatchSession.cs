@@ -54,7 +54,7 @@ internal sealed class WatchSession : IAsyncDisposable
     {
         (_member, _options, _requests, _responses, _access) = (member, options, requests, responses, access);
         (_scheduler, _work, _accounting, _metrics) = (scheduler, scheduler.CreateSignal(), accounting, metrics);
-        _stream = member.Node.Watches.OpenChannel(_work.Set);
+        _stream = member.Node.Watches.OpenChannel(_work.Set, member.Fleet.Defer(_work.Release));
     }
 
     /// <summary>
@@ -140,15 +140,18 @@ internal sealed class WatchSession : IAsyncDisposable
 
             // Decide before the queue is emptied, so that a cancellation that arrives meanwhile is still sent.
             isLastRound = _isHalfClosed && !_stream.HasWatchers;
-            while (_stream.TryTake(out var message))
+
+            // Later messages come with their own wake-up. Under constant changes, a fleet would otherwise never return to its queue.
+            for (var count = _stream.PendingCount; count > 0 && _stream.TryTake(out var message); count--)
             {
                 _accounting.OnMessage(message);
                 if (await _access.PermitsAsync(_stream, message))
                 {
-                    await WriteAsync(message, moreFollows: _stream.PendingCount > 0, cancellation);
+                    await WriteAsync(message, moreFollows: count > 1, cancellation);
                 }
             }
 
+            _stream.EndRound();
             _sent.Writer.TryWrite(true);
         }
     }

@@ -10,8 +10,10 @@ namespace Raft.Serving.Watching;
 /// <param name="unsynced">The unsynced watchers across all channels.</param>
 /// <param name="queue">The thread-safe queue of unsent messages.</param>
 /// <param name="wake">Called when the queue contains new messages.</param>
+/// <param name="wakeWide">Called instead if they have only events of wide changes.</param>
 internal sealed class ChannelWatchers(
-    ConcurrentStore store, WatchBudget budget, SyncedWatchers synced, UnsyncedWatchers unsynced, SendQueue queue, Action wake)
+    ConcurrentStore store, WatchBudget budget, SyncedWatchers synced, UnsyncedWatchers unsynced, SendQueue queue, Action wake,
+    Action wakeWide)
 {
     private const string EmptyRange = "mvcc: watcher range is empty";
     private const string DuplicateId = "mvcc: duplicate watch ID provided on the WatchStream";
@@ -142,10 +144,11 @@ internal sealed class ChannelWatchers(
     }
 
     /// <summary>Makes staged events available to the client.</summary>
-    public void Flush(StagedEvents events)
+    /// <param name="areWide">Whether all of them are wide changes.</param>
+    public void Flush(StagedEvents events, bool areWide = false)
     {
         events.Flush();
-        wake();
+        (areWide ? wakeWide : wake)();
     }
 
     /// <summary>

@@ -40,8 +40,7 @@ internal sealed class SendQueue(WatchBudget budget)
     {
         lock (_lock)
         {
-            AddQueued(-_taken.Bytes, -_taken.Events);
-            _taken = default;
+            isDrained = ReleaseTaken();
             if (_messages.TryDequeue(out message))
             {
                 _taken = (message.EventBytes, message.Events.Count);
@@ -52,15 +51,29 @@ internal sealed class SendQueue(WatchBudget budget)
                     watcher.LastQueued = null;
             }
 
-            isDrained = _isPaused && HasCapacity(0);
-            if (isDrained)
-                _isPaused = false;
             return message is not null;
         }
     }
 
-    /// <summary>Throws the error that caused the channel to fail, if any.</summary>
-    public void ThrowIfFailed() => _error?.Throw();
+    /// <summary>Stops counting the message that was dequeued last. Returns whether the queue was paused and has capacity again.</summary>
+    public bool ReleaseTaken()
+    {
+        lock (_lock)
+        {
+            AddQueued(-_taken.Bytes, -_taken.Events);
+            _taken = default;
+            var isDrained = _isPaused && HasCapacity(0);
+            _isPaused &= !isDrained;
+            return isDrained;
+        }
+    }
+
+    /// <summary>Throws the error that caused the channel to fail, if any, once no message is left.</summary>
+    public void ThrowIfFailed()
+    {
+        if (_error is { } error && Count == 0)
+            error.Throw();
+    }
 
     /// <summary>Fails the channel with an error. The client receives the remaining messages first.</summary>
     public void Fail(Exception error) => _error = ExceptionDispatchInfo.Capture(error);

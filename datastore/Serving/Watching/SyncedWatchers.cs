@@ -11,7 +11,13 @@ namespace Raft.Serving.Watching;
 internal sealed class SyncedWatchers(WatchLimits limits, long revision)
 {
     private readonly WatchIndex _index = new();
+
+    /// <summary>The channels that a narrow change has reached since the last flush.</summary>
     private readonly HashSet<ChannelWatchers> _receivers = [];
+
+    /// <summary>The channels that a wide change has reached since the last flush.</summary>
+    private readonly HashSet<ChannelWatchers> _wideReceivers = [];
+
     private readonly HashSet<ChannelWatchers> _awaitingProgress = [];
 
     /// <summary>The matching events of the current revision, each with the index range of its watchers in <see cref="_found"/>.</summary>
@@ -22,17 +28,11 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
     /// <summary>The number of events that have been staged since the last flush.</summary>
     private int _staged;
 
-    /// <summary>The most watchers that one event has matched since the last flush.</summary>
-    private int _widestMatch;
-
     /// <summary>The revision up to which events have been dispatched.</summary>
     public long Revision { get; private set; } = revision;
 
     /// <summary>The number of events that have been dispatched to watchers since startup.</summary>
     public long EventsSent { get; private set; }
-
-    /// <summary>About the most channels that one event of the latest dispatch has reached.</summary>
-    public int FanOut { get; private set; }
 
     /// <summary>Adds a watcher that has received all events up to a revision.</summary>
     /// <returns>False if the watcher has missed events that have already been dispatched to the synced watchers.</returns>
@@ -58,7 +58,6 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
     /// <summary>Queues each event for all matching watchers.</summary>
     public void Dispatch(IReadOnlyList<PublishedBatch> batches)
     {
-        FanOut = 0;
         foreach (var (events, revision, view) in batches)
         {
             for (var i = 0; i < events.Count; i++)
@@ -86,7 +85,6 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
         _index.Find(change.Key, change.Revision, change.Type == Event.Types.EventType.Delete, _found);
         if (_found.Count == first)
             return;
-        _widestMatch = Math.Max(_widestMatch, _found.Count - first);
         _matches.Add((new EncodedEvent(change, view), first.._found.Count));
         if (_found.Count <= limits.MatchesMax)
             return;
@@ -103,8 +101,10 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
     {
         foreach (var (change, watchers) in _matches)
         {
-            foreach (var watcher in CollectionsMarshal.AsSpan(_found)[watchers])
-                Stage(watcher, change);
+            var matched = CollectionsMarshal.AsSpan(_found)[watchers];
+            var receivers = matched.Length > limits.NarrowWatchersMax ? _wideReceivers : _receivers;
+            foreach (var watcher in matched)
+                Stage(watcher, change, receivers);
         }
 
         _staged += _found.Count;
@@ -116,11 +116,11 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
             Flush();
     }
 
-    private void Stage(Watcher watcher, EncodedEvent change)
+    private void Stage(Watcher watcher, EncodedEvent change, HashSet<ChannelWatchers> receivers)
     {
         if (!watcher.IsSynced)
             return;
-        _receivers.Add(watcher.Channel);
+        receivers.Add(watcher.Channel);
         try
         {
             if (watcher.Channel.NewEvents.TryAdd(watcher, change))
@@ -148,8 +148,11 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
     {
         foreach (var channel in _receivers)
             channel.Flush(channel.NewEvents);
-        FanOut = Math.Max(FanOut, Math.Min(_widestMatch, _receivers.Count));
+        _wideReceivers.ExceptWith(_receivers);
+        foreach (var channel in _wideReceivers)
+            channel.Flush(channel.NewEvents, areWide: true);
         _receivers.Clear();
-        (_staged, _widestMatch) = (0, 0);
+        _wideReceivers.Clear();
+        _staged = 0;
     }
 }

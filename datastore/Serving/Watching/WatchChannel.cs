@@ -65,5 +65,14 @@ public sealed class WatchChannel : IDisposable
         return isTaken;
     }
 
+    /// <summary>Releases the memory of the message that was taken last, without taking another.</summary>
+    /// <inheritdoc cref="TryTake" path="/exception"/>
+    public void EndRound()
+    {
+        if (_queue.ReleaseTaken())
+            _hub.Resume(_watchers);
+        _queue.ThrowIfFailed();
+    }
+
     public void Dispose() => _hub.Close(_watchers);
 }

@@ -94,10 +94,11 @@ public sealed class WatchHub
 
     /// <summary>Opens a channel for a client. Dispose of it when the client disconnects.</summary>
     /// <param name="wake">Called from any thread when there are new messages.</param>
-    public WatchChannel OpenChannel(Action wake)
+    /// <param name="wakeWide">Called instead if all of them come from wide changes (see <see cref="WatchLimits.NarrowWatchersMax"/>).</param>
+    public WatchChannel OpenChannel(Action wake, Action? wakeWide = null)
     {
         var queue = new SendQueue(_budget);
-        var watchers = new ChannelWatchers(_store, _budget, _synced, _unsynced, queue, wake);
+        var watchers = new ChannelWatchers(_store, _budget, _synced, _unsynced, queue, wake, wakeWide ?? wake);
         Interlocked.Increment(ref _channelCount);
         return new WatchChannel(this, watchers, queue);
     }
@@ -121,8 +122,7 @@ public sealed class WatchHub
     }
 
     /// <summary>Sends published events to the synced watchers.</summary>
-    /// <returns>About the most channels that one event has reached.</returns>
-    public int Dispatch()
+    public void Dispatch()
     {
         lock (_lock)
         {
@@ -135,7 +135,6 @@ public sealed class WatchHub
             }
 
             _synced.Dispatch(batches);
-            return _synced.FanOut;
         }
     }
 

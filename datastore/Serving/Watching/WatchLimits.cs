@@ -12,6 +12,9 @@ public sealed record WatchLimits
 
     public int ChannelWatchersMax { get; init; } = 1_000_000;
 
+    /// <summary>A change that matches more watchers than this is wide. Sending it must not delay the events of other changes.</summary>
+    public int NarrowWatchersMax { get; init; } = 64;
+
     /// <summary>The maximum size of a channel's unsent events, in bytes. Beyond this limit, its watchers become unsynced.</summary>
     public int ChannelBytesMax { get; init; } = 4 * 1024 * 1024;
 

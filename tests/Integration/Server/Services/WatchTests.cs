@@ -38,6 +38,54 @@ public sealed class WatchTests
     }
 
     [Fact]
+    public async Task Each_stream_of_a_fleet_gets_its_events_and_progress_in_order_under_constant_writes()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var member = cluster.Members[0];
+        var kv = new KV.KVClient(cluster.GetChannel(member));
+        var watches = Enumerable.Range(0, 100).Select(_ => Open(cluster, member)).ToList();
+        foreach (var watch in watches)
+        {
+            await watch.CreateAsync(new() { Key = Bytes("fleet") });
+            Assert.True((await watch.NextAsync()).Created);
+        }
+
+        var fleet = ChangeAndReadAsync();
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
+        {
+            while (!fleet.IsCompleted)
+                await kv.PutAsync(new() { Key = Bytes("other") }, cancellationToken: Stop);
+        }));
+        await fleet;
+        watches.ForEach(static watch => watch.Dispose());
+
+        async Task ChangeAndReadAsync()
+        {
+            List<long> revisions = [];
+            for (var change = 0; change < 20; change++)
+                revisions.Add((await kv.PutAsync(new() { Key = Bytes("fleet") }, cancellationToken: Stop)).Header.Revision);
+
+            // Only half of the streams ask for progress, which wakes them at once.
+            var asking = watches[..50];
+            await Task.WhenAll(asking.Select(static watch => watch.Call.RequestStream.WriteAsync(new() { ProgressRequest = new() }, Stop)));
+            foreach (var watch in watches)
+            {
+                List<long> received = [];
+                while (received.Count < revisions.Count)
+                {
+                    var events = (await watch.NextAsync()).Events;
+                    Assert.NotEmpty(events);
+                    received.AddRange(events.Select(static change => change.Kv.ModRevision));
+                }
+
+                Assert.Equal(revisions, received);
+                if (asking.Contains(watch))
+                    Assert.InRange((await watch.NextAsync()).Header.Revision, revisions[^1], long.MaxValue);
+            }
+        }
+    }
+
+    [Fact]
     public async Task Rejects_watchers_with_the_same_reasons_as_etcd()
     {
         await using var cluster = await LocalCluster.StartAsync(1);

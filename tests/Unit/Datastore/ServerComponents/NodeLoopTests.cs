@@ -36,7 +36,7 @@ public sealed class NodeLoopTests
                 recovered);
             for (var tick = 0; tick < consensus.ElectionTicks; tick++)
                 node.Tick();
-            loop.Start(node);
+            loop.Start(node, static _ => { });
             try
             {
                 var committed = await Task.Run(() => followers.RespondAsync(node, beforeVote: () => disk.OnSync = recovery.Task.Wait))
@@ -65,7 +65,7 @@ public sealed class NodeLoopTests
             var node = new Node.Node(
                 new() { Consensus = new() { Id = member.Id, Random = _ => 0 }, NewMemberId = () => 4, UnixTimeMs = () => 0 },
                 new NodePorts(log, member.State, member, member, loop.Wake, loop.RunInBackground, _ => { }), recovered);
-            loop.Start(node);
+            loop.Start(node, static _ => { });
             var put = new Protocol.V1.Command { Put = new() { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") } };
             try
             {

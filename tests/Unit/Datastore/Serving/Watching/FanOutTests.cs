@@ -37,21 +37,35 @@ public sealed class FanOutTests
         Assert.Equal(0, fixture.Hub.UnsyncedWatcherCount);
     }
 
-    /// <summary>The server pauses after a wide dispatch. Many streams that each watch their own key must not cause that.</summary>
     [Fact]
-    public void A_dispatch_reports_the_channels_of_its_widest_event()
+    public void Only_a_stream_that_wide_changes_alone_have_reached_is_woken_as_part_of_a_fleet()
     {
-        using var fixture = new WatchFixture { Dispatches = false };
-        for (var number = 0; number < Channels; number++)
+        using var fixture = new WatchFixture(new WatchLimits { NarrowWatchersMax = Channels - 1 }) { Dispatches = false };
+        List<int> narrow = [], wide = [];
+        var channels = Enumerable.Range(0, Channels).Select(number =>
         {
-            fixture.Open($"own{number}", start: 0).Channel.Create(new() { Key = Bytes("shared") });
-            fixture.Put($"own{number}", "value");
-        }
+            var channel = fixture.Hub.OpenChannel(() => narrow.Add(number), () => wide.Add(number));
+            channel.Create(new() { Key = Bytes($"own{number}") });
+            channel.Create(new() { Key = Bytes("shared") });
+            return channel;
+        }).ToList();
+        narrow.Clear();
 
-        Assert.Equal(1, fixture.Hub.Dispatch());
         fixture.Put("shared", "value");
-        Assert.Equal(Channels, fixture.Hub.Dispatch());
-        Assert.Equal(0, fixture.Hub.Dispatch());
+        fixture.Put("own7", "value");
+        fixture.Put("shared", "value");
+        fixture.Hub.Dispatch();
+
+        Assert.Equal([7], narrow);
+        Assert.Equal(Enumerable.Range(0, Channels).Except([7]), wide.Order());
+
+        // A progress notification does not wait for the fleet's turn, and follows the events that do.
+        channels[3].RequestProgress();
+        Assert.Equal([7, 3], narrow);
+        List<(long, int)> messages = [];
+        while (channels[3].TryTake(out var message))
+            messages.Add((message.WatchId, message.Events.Count));
+        Assert.Equal([(0, 0), (1, 0), (1, 2), (WatchMessage.NoWatch, 0)], messages);
     }
 
     [Fact]
