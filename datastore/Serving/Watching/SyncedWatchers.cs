@@ -102,7 +102,7 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
         foreach (var (change, watchers) in _matches)
         {
             var matched = CollectionsMarshal.AsSpan(_found)[watchers];
-            var receivers = matched.Length > limits.NarrowWatchersMax ? _wideReceivers : _receivers;
+            var receivers = matched.Length > WatchLimits.NarrowWatchersMax ? _wideReceivers : _receivers;
             foreach (var watcher in matched)
                 Stage(watcher, change, receivers);
         }

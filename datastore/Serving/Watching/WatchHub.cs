@@ -94,7 +94,7 @@ public sealed class WatchHub
 
     /// <summary>Opens a channel for a client. Dispose of it when the client disconnects.</summary>
     /// <param name="wake">Called from any thread when there are new messages.</param>
-    /// <param name="wakeWide">Called instead if all of them come from wide changes (see <see cref="WatchLimits.NarrowWatchersMax"/>).</param>
+    /// <param name="wakeWide">Called instead if all of them are wide changes (<see cref="WatchLimits.NarrowWatchersMax"/>).</param>
     public WatchChannel OpenChannel(Action wake, Action? wakeWide = null)
     {
         var queue = new SendQueue(_budget);

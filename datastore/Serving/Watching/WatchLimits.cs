@@ -4,6 +4,9 @@ namespace Raft.Serving.Watching;
 
 public sealed record WatchLimits
 {
+    /// <summary>A change that matches more watchers than this is wide. Sending it must not delay the events of other changes.</summary>
+    public const int NarrowWatchersMax = 64;
+
     /// <summary>The maximum number of watchers on this member.</summary>
     public int WatchersMax { get; init; } = 1_000_000;
 
@@ -11,9 +14,6 @@ public sealed record WatchLimits
     public long WatchedBytesMax { get; init; } = 64L * 1024 * 1024;
 
     public int ChannelWatchersMax { get; init; } = 1_000_000;
-
-    /// <summary>A change that matches more watchers than this is wide. Sending it must not delay the events of other changes.</summary>
-    public int NarrowWatchersMax { get; init; } = 64;
 
     /// <summary>The maximum size of a channel's unsent events, in bytes. Beyond this limit, its watchers become unsynced.</summary>
     public int ChannelBytesMax { get; init; } = 4 * 1024 * 1024;

@@ -57,7 +57,7 @@ public sealed class StopTests
         Assert.DoesNotContain(" fail: ", member.Process.Output, StringComparison.Ordinal);
     }
 
-    /// <summary>The view stands for anything that keeps the database open, such as a rewrite.</summary>
+    /// <summary>The view keeps the database open, as a rewrite does.</summary>
     [Fact]
     public async Task A_clean_stop_cancels_defragmentations_and_saves_all_writes_in_a_store_that_is_still_in_use()
     {

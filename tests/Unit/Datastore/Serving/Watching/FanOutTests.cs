@@ -40,9 +40,10 @@ public sealed class FanOutTests
     [Fact]
     public void Only_a_stream_that_wide_changes_alone_have_reached_is_woken_as_part_of_a_fleet()
     {
-        using var fixture = new WatchFixture(new WatchLimits { NarrowWatchersMax = Channels - 1 }) { Dispatches = false };
+        const int Fleet = WatchLimits.NarrowWatchersMax + 1;
+        using var fixture = new WatchFixture { Dispatches = false };
         List<int> narrow = [], wide = [];
-        var channels = Enumerable.Range(0, Channels).Select(number =>
+        var channels = Enumerable.Range(0, Fleet).Select(number =>
         {
             var channel = fixture.Hub.OpenChannel(() => narrow.Add(number), () => wide.Add(number));
             channel.Create(new() { Key = Bytes($"own{number}") });
@@ -57,7 +58,7 @@ public sealed class FanOutTests
         fixture.Hub.Dispatch();
 
         Assert.Equal([7], narrow);
-        Assert.Equal(Enumerable.Range(0, Channels).Except([7]), wide.Order());
+        Assert.Equal(Enumerable.Range(0, Fleet).Except([7]), wide.Order());
 
         // A progress notification does not wait for the fleet's turn, and follows the events that do.
         channels[3].RequestProgress();
