@@ -120,7 +120,7 @@ internal sealed class TaskRunner(ILogger logger)
                 return new();
 
             case ImportTask import:
-                await using (var importer = new Importer(import, Report, logger))
+                await using (var importer = new Importer(import, Report, Time, logger))
                 {
                     var imported = await importer.RunAsync(cancellationToken);
                     await importer.HandOverAsync(cancellationToken);
@@ -131,7 +131,7 @@ internal sealed class TaskRunner(ILogger logger)
                 return new() { IsReplaced = await SuccessorCheck.RunAsync(successor, cancellationToken) };
 
             case FollowTask follow:
-                await SourceFollower.RunUntilStoppedAsync(follow, logger, cancellationToken);
+                await SourceFollower.RunUntilStoppedAsync(follow, Time, logger, cancellationToken);
                 return new();
             case RollbackTask rollback:
                 var prefixRollback = new PrefixRollback(rollback, store => Open(store), Safeguards, Report, Time, logger);

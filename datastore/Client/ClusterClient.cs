@@ -25,6 +25,9 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
     /// <summary>The options for a call that has no reason for another deadline.</summary>
     public static CallOptions Options => new(deadline: DateTime.UtcNow + Timeout);
 
+    /// <summary>The clock of all waits on this cluster. Only the deadlines of calls use the system's, because gRPC does.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public IReadOnlyList<MemberChannel> Members => members;
 
     /// <summary>The member that gets the next call.</summary>
@@ -67,7 +70,7 @@ public sealed class ClusterClient(IReadOnlyList<MemberChannel> members) : CallIn
     {
         var first = Chosen;
         List<Task<T>> reads = [ReadAsync(first, readAsync)];
-        await ((Task)reads[0]).WaitAsync(HeadStart).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)reads[0]).WaitAsync(HeadStart, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (HasAnswer(reads[0]))
             return await reads[0];
 

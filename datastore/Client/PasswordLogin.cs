@@ -25,6 +25,8 @@ public sealed class PasswordLogin(params Func<(string User, string Password)>[] 
     private volatile int _current;
     private volatile Reading? _reading;
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>The credentials that the next login tries first.</summary>
     public (string User, string Password) Credentials => GetAccepted(candidates[_current]());
 
@@ -52,7 +54,7 @@ public sealed class PasswordLogin(params Func<(string User, string Password)>[] 
                 return;
 
             var token = _token;
-            var age = token is null ? TimeSpan.MaxValue : TimeProvider.System.GetElapsedTime(token.IssuedAt);
+            var age = token is null ? TimeSpan.MaxValue : Time.GetElapsedTime(token.IssuedAt);
             if (age > RenewalAge)
             {
                 Task<Token?> shared;
@@ -79,7 +81,7 @@ public sealed class PasswordLogin(params Func<(string User, string Password)>[] 
                     var login = await member.AuthenticateAsync(
                         new() { Name = reading.User, Password = reading.Password }, deadline: DateTime.UtcNow + Timeout);
                     (_current, _reading) = (index, new(given, reading));
-                    return _token = new(login.Token, TimeProvider.System.GetTimestamp());
+                    return _token = new(login.Token, Time.GetTimestamp());
                 }
                 catch (RpcException error) when (error.IsAuthenticationOff())
                 {

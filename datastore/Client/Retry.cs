@@ -20,28 +20,30 @@ public sealed record Retry
     /// <summary>Receives each failure that is followed by another attempt.</summary>
     public Action<Exception>? OnFailure { get; init; }
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public static bool IsTemporary(Exception error) => error is RpcException failed && failed.IsTemporary();
 
     public async Task<T> RunAsync<T>(Func<Task<T>> attempt, CancellationToken stop)
     {
-        var (time, delay) = (TimeProvider.System, DelayMin);
+        var delay = DelayMin;
         long? failingSince = null;
         while (true)
         {
-            var started = time.GetTimestamp();
+            var started = Time.GetTimestamp();
             try
             {
                 return await attempt();
             }
             catch (Exception error) when (!stop.IsCancellationRequested && Applies(error)
-                && time.GetElapsedTime(failingSince ??= time.GetTimestamp()) < Patience)
+                && Time.GetElapsedTime(failingSince ??= Time.GetTimestamp()) < Patience)
             {
                 OnFailure?.Invoke(error);
             }
 
             // An attempt that has lasted for long has either made progress, or waited already.
-            delay = time.GetElapsedTime(started) > DelayMax ? DelayMin : delay;
-            await Task.Delay(delay, stop);
+            delay = Time.GetElapsedTime(started) > DelayMax ? DelayMin : delay;
+            await Task.Delay(delay, Time, stop);
             delay = 2 * delay < DelayMax ? 2 * delay : DelayMax;
         }
     }

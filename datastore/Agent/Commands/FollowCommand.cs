@@ -51,7 +51,7 @@ internal static class FollowCommand
         List<ulong> clusters = [.. members.Select(static member => member.ClusterId).Where(static id => id != 0)];
         if (!peers.HasEndpoints || clusters.Count > 0)
         {
-            await using var link = new StandbyLink(task, call.Output);
+            await using var link = new StandbyLink(task, TimeProvider.System, call.Output);
             return await FollowAsync(call, link, peerPorts, clusters);
         }
 
@@ -118,7 +118,7 @@ internal static class FollowCommand
         async Task<Importer> AttemptAsync()
         {
             RestoreProgress? sent = null;
-            var importer = new Importer(task, status => sent = status.Restore, call.Output);
+            var importer = new Importer(task, status => sent = status.Restore, TimeProvider.System, call.Output);
             try
             {
                 await call.Output.ShowProgressAsync(

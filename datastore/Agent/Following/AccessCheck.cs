@@ -17,7 +17,7 @@ internal static class AccessCheck
     {
         await RequireEmptyEndpointsAsync(task.Follow.Standby, logger, stop);
 
-        await using var link = new StandbyLink(task.Follow, logger);
+        await using var link = new StandbyLink(task.Follow, TimeProvider.System, logger);
         bool isProtected;
         try
         {
@@ -46,7 +46,7 @@ internal static class AccessCheck
     private static async Task RequireEmptyEndpointsAsync(MemberAccess standby, ILogger logger, CancellationToken stop)
     {
         List<string> failures = [];
-        using var members = standby.OpenAllWith(login: null);
+        using var members = standby.OpenAllWith(login: null, TimeProvider.System);
         foreach (var member in members.Members)
         {
             using var channel = member.Open();
@@ -77,7 +77,7 @@ internal static class AccessCheck
 
     private static async Task RequireRootAsync(MemberAccess source, (string Name, string Password) user, CancellationToken stop)
     {
-        using var members = source.OpenAllWith(new(() => user));
+        using var members = source.OpenAllWith(new(() => user), TimeProvider.System);
         try
         {
             await members.CallAsync(member => new Auth.AuthClient(member).UserListAsync(new(), StandbyCluster.Options(stop)));

@@ -15,7 +15,7 @@ internal sealed class BackgroundComparison(StandbyLink link, ILogger logger)
     /// <summary>The position is part of each report. A prefix of a long key sorts before it, so a restart skips nothing.</summary>
     private const int PositionBytesMax = 256;
 
-    private readonly ProgressLog _log = new(logger);
+    private readonly ProgressLog _log = new(link.Time, logger);
     private ByteString _next = link.Findings.Report.Comparison is { NextKey: { IsEmpty: false } key } ? key : KeyInterval.All.Start;
 
     /// <summary>Continues where the previous call, or the previous agent, has ended.</summary>
@@ -27,14 +27,14 @@ internal sealed class BackgroundComparison(StandbyLink link, ILogger logger)
         var rest = new RangeRequest { Key = _next, RangeEnd = KeyInterval.All.End, Serializable = true };
         try
         {
-            var started = TimeProvider.System.GetTimestamp();
+            var started = link.Time.GetTimestamp();
             await foreach (var page in RangePager.ReadAsync(rest, request => link.Standby.RangeAsync(request, stop)))
             {
                 if (!link.Revisions.IsWatching)
                     return;
                 await ComparePageAsync(status, page, stop);
-                await Task.Delay(TimeProvider.System.GetElapsedTime(started), stop); // leaves time to the source's clients
-                started = TimeProvider.System.GetTimestamp();
+                await Task.Delay(link.Time.GetElapsedTime(started), link.Time, stop); // leaves time to the source's clients
+                started = link.Time.GetTimestamp();
             }
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.OutOfRange)

@@ -9,7 +9,7 @@ using Raft.Protocol.V1;
 namespace Raft.Agent.Following;
 
 /// <summary>Collects what the agent's activities find, for its report to the standby and for its log. Thread-safe.</summary>
-internal sealed class Findings(ILogger logger)
+internal sealed class Findings(TimeProvider time, ILogger logger)
 {
     /// <summary>The source is sampled four times per second. Older samples suffice to date a standby that is far behind.</summary>
     private const int SamplesMax = 10_000;
@@ -46,7 +46,7 @@ internal sealed class Findings(ILogger logger)
     }
 
     /// <summary>Returns the rule for temporary failures of an activity. The caller notes its success.</summary>
-    public Retry RetryOf(string activity) => new() { OnFailure = error => NoteFailure(activity, error) };
+    public Retry RetryOf(string activity) => new() { OnFailure = error => NoteFailure(activity, error), Time = time };
 
     public void NoteReleased(uint attempt) => Change(_ => _next.ReleasedAttempt = attempt);
 
@@ -115,7 +115,7 @@ internal sealed class Findings(ILogger logger)
         {
             while (_samples.TryPeek(out var sample) && sample.Revision <= revision)
                 _currentAt = _samples.Dequeue().Timestamp;
-            return _currentAt is { } timestamp ? TimeProvider.System.GetElapsedTime(timestamp) : null;
+            return _currentAt is { } timestamp ? time.GetElapsedTime(timestamp) : null;
         }
     }
 

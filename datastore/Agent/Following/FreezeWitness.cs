@@ -36,7 +36,7 @@ internal sealed class FreezeWitness(SourceCluster source) : IDisposable
         get
         {
             lock (_lock)
-                return _watchedAt is { } timestamp && TimeProvider.System.GetElapsedTime(timestamp) < GapMax;
+                return _watchedAt is { } timestamp && source.Time.GetElapsedTime(timestamp) < GapMax;
         }
     }
 
@@ -74,7 +74,7 @@ internal sealed class FreezeWitness(SourceCluster source) : IDisposable
         var answers = await Task.WhenAll(members.Select(member => AskAsync(member.Channel, clusterId, stop)));
         lock (_lock)
         {
-            var wasAbsent = !HasLostQuorum && TimeProvider.System.GetElapsedTime(_presentAt) > AbsenceMax;
+            var wasAbsent = !HasLostQuorum && source.Time.GetElapsedTime(_presentAt) > AbsenceMax;
             foreach (var (member, isRunning) in members.Zip(answers))
             {
                 // A URL that has never responded may be wrong, or unreachable from here.
@@ -82,7 +82,7 @@ internal sealed class FreezeWitness(SourceCluster source) : IDisposable
                     member.IsRunning = isRunning;
             }
 
-            _presentAt = TimeProvider.System.GetTimestamp();
+            _presentAt = source.Time.GetTimestamp();
             _watchedAt = wasAbsent ? null : HasLostQuorum && IsWatched ? _presentAt : _watchedAt;
         }
 

@@ -16,16 +16,16 @@ namespace Raft.Agent.Following;
 /// Runs an <see cref="ImportTask"/>. A watch that starts before the snapshot collects the later revisions, so no compaction can overtake
 /// the import. The member stays uninitialized until it has all data, so an incomplete import cannot be promoted.
 /// </summary>
-internal sealed class Importer(ImportTask task, Action<AgentStatus> report, ILogger logger) : IAsyncDisposable
+internal sealed class Importer(ImportTask task, Action<AgentStatus> report, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     private static readonly TimeSpan HandOverTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan HandOverInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly Spool _spool = new(task.ScratchDirectory);
-    private readonly ProgressLog _log = new(logger);
+    private readonly ProgressLog _log = new(time, logger);
 
     /// <summary>After the import, it has the watch.</summary>
-    public StandbyLink Link { get; } = new(task.Follow, logger);
+    public StandbyLink Link { get; } = new(task.Follow, time, logger);
 
     /// <summary>Whether the source has passed the checks, so that a failure is worth another attempt.</summary>
     public bool HasBegun { get; private set; }
@@ -60,8 +60,8 @@ internal sealed class Importer(ImportTask task, Action<AgentStatus> report, ILog
         if (!HasBegun)
             return;
 
-        using var idle = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        idle.CancelAfter(HandOverTimeout);
+        using var idle = new CancellationTokenSource(HandOverTimeout, time);
+        using var stopping = stop.Register(idle.Cancel);
         try
         {
             if ((await SourceFollower.AwaitStandbyAsync(Link, idle.Token)).Header.ClusterId == task.ClusterId)
@@ -72,7 +72,7 @@ internal sealed class Importer(ImportTask task, Action<AgentStatus> report, ILog
             logger.LogInformation("Ending the import before an agent follows: {Cause}", error.Message);
         }
 
-        Task CopyAsync(CancellationToken ended) => new Retry().RunAsync(() => Link.Revisions.RunAsync(ended), ended);
+        Task CopyAsync(CancellationToken ended) => new Retry { Time = time }.RunAsync(() => Link.Revisions.RunAsync(ended), ended);
     }
 
     public async ValueTask DisposeAsync()
@@ -136,7 +136,7 @@ internal sealed class Importer(ImportTask task, Action<AgentStatus> report, ILog
         while (true)
         {
             // The import has set both times to the same value. Only an agent that watches the source changes the first.
-            var status = await new Retry().RunAsync(() => Link.Standby.ReadAsync(stop), stop);
+            var status = await new Retry { Time = time }.RunAsync(() => Link.Standby.ReadAsync(stop), stop);
             if (status.State.CurrentUnixMs != status.State.PhaseUnixMs)
                 return;
 
@@ -144,7 +144,7 @@ internal sealed class Importer(ImportTask task, Action<AgentStatus> report, ILog
             if (!hasCaughtUp && status.Header.Revision > revision)
                 idle.CancelAfter(HandOverTimeout);
             revision = status.Header.Revision;
-            await Task.Delay(HandOverInterval, stop);
+            await Task.Delay(HandOverInterval, time, stop);
         }
     }
 

@@ -45,7 +45,13 @@ internal sealed class MemberJoin(MemberAccess peers, ulong clusterId, StandbyClu
         foreach (var peer in peers.Endpoints)
         {
             string? logged = null;
-            var retry = new Retry { Applies = static error => error is RpcException, DelayMax = DelayMax, OnFailure = Log };
+            var retry = new Retry
+            {
+                Applies = static error => error is RpcException,
+                DelayMax = DelayMax,
+                OnFailure = Log,
+                Time = standby.Members.Time,
+            };
             for (var isDone = false; !isDone;)
                 isDone = await retry.RunAsync(() => AdvanceAsync(peer, stop), stop);
 

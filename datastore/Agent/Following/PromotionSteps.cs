@@ -67,10 +67,10 @@ internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comp
         await _source.AdoptAsync(others, status.State.SourceClusterId, stop);
     }
 
-    private static async Task<string?> WithinAsync(TimeSpan left, Func<CancellationToken, Task<string?>> runAsync, CancellationToken stop)
+    private async Task<string?> WithinAsync(TimeSpan left, Func<CancellationToken, Task<string?>> runAsync, CancellationToken stop)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        ended.CancelAfter(left);
+        using var timeout = new CancellationTokenSource(left, link.Time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
         try
         {
             return await runAsync(ended.Token);
@@ -144,7 +144,7 @@ internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comp
         await _freeze.FreezeAsync(status, state, stop);
         var last = (await _source.ReadAsync(status, stop)).Revision;
         while ((await _standby.ReadAsync(stop)).Header.Revision < last || !link.Revisions.IsWatching)
-            await Task.Delay(PollInterval, stop);
+            await Task.Delay(PollInterval, link.Time, stop);
 
         await Task.WhenAll(link.Leases.RunAsync(status, LeaseScope.Frozen, stop), link.Users.RunAsync(status, isFinal: false, stop));
         var current = await _standby.ChangeAsync(status, new() { Report = _findings.TakeReport(status) }, stop);
@@ -188,7 +188,7 @@ internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comp
     /// <summary>Returns what has changed in the source since it was frozen at a revision, or null.</summary>
     private async Task<string?> CheckFreezeAsync(StandbyStatus status, AgentReport report, long revision, CancellationToken stop)
     {
-        var (startedAt, copied) = (TimeProvider.System.GetTimestamp(), UsersVersion.Decode(report.UsersVersion));
+        var (startedAt, copied) = (link.Time.GetTimestamp(), UsersVersion.Decode(report.UsersVersion));
         var state = await _source.ReadAsync(status, stop);
         var (alarms, version) = (_freeze.ListAlarmsAsync(status, state, stop), link.SourceUsers.ReadVersionAsync(copied, stop));
         var isRejecting = report.IsEtcd ? _freeze.IsEtcdRejectingWritesAsync(stop) : Task.FromResult(true);

@@ -20,7 +20,7 @@ internal sealed class RevisionFeed : IAsyncDisposable
     /// <param name="from">The first revision. The standby has it already.</param>
     public RevisionFeed(SourceCluster source, SourceState state, long from, Findings findings, Spool? spool = null)
     {
-        (Queue, _header) = (new(spool), state.Header);
+        (Queue, _header) = (new(spool, source.Time), state.Header);
         _watch = new(source.Members, KeyInterval.All, from, ReadHeaderAsync, _ended.Token)
         {
             AvoidsFragments = state.IsEtcd,

@@ -13,7 +13,7 @@ namespace Raft.Agent.Following;
 /// It has one writer and one reader.
 /// </summary>
 /// <param name="spool">Holds the revisions that exceed the memory. Without it, the writer waits.</param>
-internal sealed class RevisionQueue(Spool? spool)
+internal sealed class RevisionQueue(Spool? spool, TimeProvider time)
 {
     /// <summary>The size of a request, unless a single change is larger. Members accept this much beyond their request limit.</summary>
     public const int BatchBytes = 256 * 1024;
@@ -38,7 +38,7 @@ internal sealed class RevisionQueue(Spool? spool)
     public async ValueTask AddAsync(SourceRevision part, CancellationToken stop)
     {
         while (spool is null && IsFull)
-            await Task.Delay(FullDelay, stop);
+            await Task.Delay(FullDelay, time, stop);
 
         var (bytes, isSpooled) = (part.ToByteArray(), spool is not null && IsFull);
         if (isSpooled && !spool!.TryAdd(bytes))

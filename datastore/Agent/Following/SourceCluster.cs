@@ -43,8 +43,10 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
 
     public ClusterClient Members => members;
 
+    public TimeProvider Time => members.Time;
+
     /// <summary>The same members, without a login.</summary>
-    public ClusterClient Anonymous { get; } = new(WithoutLogin(members.Members));
+    public ClusterClient Anonymous { get; } = new(WithoutLogin(members.Members)) { Time = members.Time };
 
     /// <summary>Whether the latest read has found etcd.</summary>
     public bool IsEtcd => _etcdId != 0;
@@ -85,6 +87,7 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
         {
             Applies = static error => error is RpcException { StatusCode: StatusCode.DeadlineExceeded },
             Patience = members.CurrentMember.Login is null ? TimeSpan.Zero : PasswordLogin.Timeout,
+            Time = Time,
         };
         return retry.RunAsync(() => ReadAsync(stop), stop);
     }
@@ -137,9 +140,9 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
             yield return call.ResponseStream.Current.Blob.Memory;
         }
 
-        static async Task<bool> EndsInTimeAsync(Task task)
+        async Task<bool> EndsInTimeAsync(Task task)
         {
-            await task.WaitAsync(CallTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await task.WaitAsync(CallTimeout, Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return task.IsCompleted;
         }
     }

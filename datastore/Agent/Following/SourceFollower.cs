@@ -27,20 +27,21 @@ internal sealed class SourceFollower(StandbyLink link, StandbyStatus first, ILog
     private volatile StandbyStatus _status = first;
 
     /// <summary>For a Deployment, whose container must not exit.</summary>
-    public static async Task RunUntilStoppedAsync(FollowTask task, ILogger logger, CancellationToken stop)
+    public static async Task RunUntilStoppedAsync(FollowTask task, TimeProvider time, ILogger logger, CancellationToken stop)
     {
         var retry = new Retry
         {
             Applies = static _ => true,
             DelayMax = Long,
             OnFailure = error => logger.LogWarning("Cannot follow, and trying again: {Error}", error.ToFailure().Message),
+            Time = time,
         };
         await retry.RunAsync(AttemptAsync, stop);
         await Task.Delay(Timeout.Infinite, stop);
 
         async Task AttemptAsync()
         {
-            await using var link = new StandbyLink(task, logger);
+            await using var link = new StandbyLink(task, time, logger);
             await new SourceFollower(link, await AwaitStandbyAsync(link, stop), logger).RunAsync(stop);
         }
     }
@@ -103,7 +104,7 @@ internal sealed class SourceFollower(StandbyLink link, StandbyStatus first, ILog
                 var error = await TryAsync(activity, () => runAsync(_status, stop), stop);
 
                 // A new watch can make etcd scan its history, which is wasted while the stall lasts.
-                await Task.Delay(error is StallException && activity == RevisionCopy.Activity ? Long : interval, stop);
+                await Task.Delay(error is StallException && activity == RevisionCopy.Activity ? Long : interval, link.Time, stop);
             }
         };
 
@@ -132,12 +133,13 @@ internal sealed class SourceFollower(StandbyLink link, StandbyStatus first, ILog
             var activity = basis.State.IsPromoting ? "advance the promotion" : "check the source's alarms";
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
             var step = Task.WhenAll(
-                TryAsync(activity, () => steps.RunAsync(basis, ended.Token), ended.Token), Task.Delay(stepInterval, ended.Token));
+                TryAsync(activity, () => steps.RunAsync(basis, ended.Token), ended.Token),
+                Task.Delay(stepInterval, link.Time, ended.Token));
             try
             {
                 do
                 {
-                    await Task.Delay(pollInterval, stop);
+                    await Task.Delay(pollInterval, link.Time, stop);
                     await RefreshStatusAsync(stop);
                 }
                 while (!step.IsCompleted && (_status.State.Phase, _status.State.Attempt) == (basis.State.Phase, basis.State.Attempt));
@@ -170,7 +172,7 @@ internal sealed class SourceFollower(StandbyLink link, StandbyStatus first, ILog
 
     private async Task SampleAsync(StandbyStatus status, CancellationToken stop)
     {
-        var askedAt = TimeProvider.System.GetTimestamp();
+        var askedAt = link.Time.GetTimestamp();
         SourceState state;
         try
         {

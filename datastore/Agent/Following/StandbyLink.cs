@@ -9,23 +9,25 @@ namespace Raft.Agent.Following;
 /// <summary>The connections to a source and its standby, and the copies between them. An import passes it to the follower.</summary>
 internal sealed class StandbyLink : IAsyncDisposable
 {
-    public StandbyLink(FollowTask task, ILogger logger)
+    public StandbyLink(FollowTask task, TimeProvider time, ILogger logger)
     {
         // The standby has the users of its source, so the agent's user there remains when its own password is replaced by a copy.
         PasswordLogin? login = (task.Standby.Credentials?.User, task.Source.Credentials?.User) switch
         {
-            ({ } own, { } shared) when own != shared => new(() => own, () => shared),
-            ({ } own, _) => new(() => own),
+            ({ } own, { } shared) when own != shared => new(() => own, () => shared) { Time = time },
+            ({ } own, _) => new(() => own) { Time = time },
             _ => null,
         };
-        Source = new(task.Source.OpenAll(task.SourceUserDirectory));
-        Standby = new(task.Standby.OpenAllWith(login));
-        Findings = new(logger);
+        Source = new(task.Source.OpenAll(task.SourceUserDirectory, time));
+        Standby = new(task.Standby.OpenAllWith(login, time));
+        Findings = new(time, logger);
         SourceUsers = new(Source);
         Leases = new(Source, Standby);
         Users = new(Source, SourceUsers, Standby, Findings, logger);
         Revisions = new(Source, Standby, Leases, Users, Findings);
     }
+
+    public TimeProvider Time => Source.Time;
 
     public SourceCluster Source { get; }
 

@@ -32,7 +32,7 @@ internal sealed class UserSync(SourceCluster source, SourceUsers sourceUsers, St
             var version = await sourceUsers.ReadVersionAsync(known, stop);
             _isProtected = await IsEnabledAsync(to);
 
-            var isDue = isFinal || _copiedAt is not { } copiedAt || TimeProvider.System.GetElapsedTime(copiedAt) > BlindInterval;
+            var isDue = isFinal || _copiedAt is not { } copiedAt || source.Time.GetElapsedTime(copiedAt) > BlindInterval;
             var mayBeInexact = version.Revision is null || (report.HasOldPasswords && state.Own is not null);
             if (version != known || (mayBeInexact && isDue) || (version.IsEnabled && !_isProtected && state.Own is not null))
                 await CopyAsync(status, state, version, to, stop);
@@ -90,7 +90,7 @@ internal sealed class UserSync(SourceCluster source, SourceUsers sourceUsers, St
         }
 
         findings.Change(report => report.UsersVersion = version.Encoded);
-        _copiedAt = TimeProvider.System.GetTimestamp();
+        _copiedAt = source.Time.GetTimestamp();
     }
 
     private void NoteOldPasswords()

@@ -10,14 +10,17 @@ namespace Raft.Agent.Members;
 internal static class MemberChannels
 {
     public static GrpcChannel Open(this MemberAccess access, AgentEndpoint endpoint) =>
-        Describe(access, endpoint, CreateLogin(access, directory: null)).Open();
+        Describe(access, endpoint, CreateLogin(access, directory: null, TimeProvider.System)).Open();
 
     /// <param name="userDirectory">A directory with the files <c>username</c> and <c>password</c>.</param>
     public static ClusterClient OpenAll(this MemberAccess access, string? userDirectory = null) =>
-        access.OpenAllWith(CreateLogin(access, userDirectory));
+        access.OpenAll(userDirectory, TimeProvider.System);
 
-    public static ClusterClient OpenAllWith(this MemberAccess access, PasswordLogin? login) =>
-        new([.. access.Endpoints.Select(endpoint => Describe(access, endpoint, login))]);
+    public static ClusterClient OpenAll(this MemberAccess access, string? userDirectory, TimeProvider time) =>
+        access.OpenAllWith(CreateLogin(access, userDirectory, time), time);
+
+    public static ClusterClient OpenAllWith(this MemberAccess access, PasswordLogin? login, TimeProvider time) =>
+        new([.. access.Endpoints.Select(endpoint => Describe(access, endpoint, login))]) { Time = time };
 
     private static MemberChannel Describe(MemberAccess access, AgentEndpoint endpoint, PasswordLogin? login) =>
         MemberChannel.ParseUrl(endpoint.Url) is { } url
@@ -29,10 +32,10 @@ internal static class MemberChannels
         ? new(given.AuthorityFile, given.CertificateFile, given.KeyFile)
         : ClientCertificates.In(access.TlsDirectory);
 
-    private static PasswordLogin? CreateLogin(MemberAccess access, string? directory)
+    private static PasswordLogin? CreateLogin(MemberAccess access, string? directory, TimeProvider time)
     {
-        return directory is not null ? new(() => (Read("username"), Read("password")))
-            : access.Credentials?.User is { } user ? new(() => user)
+        return directory is not null ? new(() => (Read("username"), Read("password"))) { Time = time }
+            : access.Credentials?.User is { } user ? new(() => user) { Time = time }
             : null;
 
         string Read(string name) => File.ReadAllText(Path.Combine(directory, name)).TrimEnd('\r', '\n');

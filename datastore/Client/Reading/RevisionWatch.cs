@@ -43,7 +43,7 @@ public sealed class RevisionWatch(
     private (long Revision, int Checks, bool HasAdvanced) _goal;
     private int _patience = PatienceInitial;
 
-    public Retry Retry { get; init; } = new();
+    public Retry Retry { get; init; } = new() { Time = cluster.Time };
 
     public bool OnlyDeletions { get; init; }
 
@@ -139,7 +139,7 @@ public sealed class RevisionWatch(
 
     private async Task<ResponseHeader> CheckAsync()
     {
-        await Task.Delay(CheckInterval, _ended.Token);
+        await Task.Delay(CheckInterval, cluster.Time, _ended.Token);
         return await readHeaderAsync(_ended.Token);
     }
 
