@@ -18,6 +18,9 @@ public static class StorageMetrics
     internal static readonly Counter LogWrites = All.Counter(
         "raft_disk_wal_writes_total", "Writes persisted to the write-ahead log.");
 
+    internal static readonly Counter KeysVisited = All.Counter(
+        "raft_store_keys_visited_total", "Keys of the ordered store that were looked up, scanned or skipped.");
+
     internal static readonly Histogram StoreFlushSeconds = All.Histogram(
         "etcd_disk_backend_commit_duration_seconds", "Duration of a flush of the ordered store.", Histogram.Doubling(0.001, 14));
 

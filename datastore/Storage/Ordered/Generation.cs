@@ -160,6 +160,7 @@ internal sealed class Generation
     /// <summary>Like <see cref="Get"/>, but without a copy. Dispose of the result.</summary>
     public PinnedValue Pin(RocksSnapshot? snapshot, ReadOnlySpan<byte> key, bool fillsCache)
     {
+        StorageMetrics.KeysVisited.Add(1);
         try
         {
             return FindFamily(key) is { } family ? Database.Get(snapshot, family, key, fillsCache) : default;

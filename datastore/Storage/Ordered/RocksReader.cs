@@ -68,6 +68,7 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
     private SkipMeter _skips = new();
     private byte[] _soughtKey = [];
     private bool _isValid;
+    private long _moves;
 
     // A scan reads each value more than once, so the cursor caches its address until the next move.
     private byte* _value;
@@ -138,7 +139,9 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
             NativeRocks.DestroyIterator(_handle);
             _handle = 0;
             _bound?.Dispose();
-            _generation.Purge.AddSkipped(_skips.Deleted);
+            var deleted = _skips.Deleted;
+            StorageMetrics.KeysVisited.Add(_moves + deleted + _skips.HiddenInFiles);
+            _generation.Purge.AddSkipped(deleted);
             _generation.Release();
         }
     }
@@ -157,6 +160,7 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
 
     private bool EndMove()
     {
+        _moves++;
         var hidden = _skips.EndMove();
         var isValid = UpdateValidity();
         if (hidden > 0 && _readsKeys)
