@@ -8,7 +8,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
-.PHONY: help build up down run test test-servers test-all test-extended quick scenarios-update docs docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim check lab exercise robustness soak differential bench bench-backup images charts package test-packages crds lint audit
+.PHONY: help build up down run test test-servers test-all test-extended quick scenarios-update docs docs-update e2e upgrade-test test-arm64 recovery-scenarios scale scale-faults sim check lab exercise robustness soak differential bench bench-backup compare counts counts-update images charts package test-packages crds lint audit
 
 help: ## show this list
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -105,12 +105,21 @@ soak: ## let clients come and go for MINUTES=60, and check that nothing in a mem
 differential: ## compare responses to random requests against etcd (SEQUENCES=5000 SEED=1, SEED=17 replays one sequence)
 	@tests/Integration/Differential/run.sh --sequences $(or $(SEQUENCES),$(if $(SEED),1,500)) --seed $(or $(SEED),1)
 
-bench: ## compare performance with etcd, and update docs/benchmarks.md (QUICK=1 takes three minutes; PART=store, lists, growth, tenants, control-plane, fleets, endurance, disk, large or pause; BASELINE=other-build; MICRO=1)
+bench: ## compare performance with etcd, and update docs/benchmarks.md (QUICK=1 takes three minutes; PART=bystander, store, lists, growth, tenants, control-plane, fleets, endurance, disk, large or pause; BASELINE=other-build; MICRO=1)
 	@tests/Benchmarks/run.sh $(if $(MICRO),micro) $(if $(QUICK),--quick) $(if $(KEYS),--keys $(KEYS)) \
 		$(if $(PART),--part $(PART)) $(if $(BASELINE),--baseline '$(BASELINE)')
 
 bench-backup: ## measure a restore of 1 GiB, and the write throughput during backups
 	@tests/Benchmarks/run.sh backup
+
+compare: ## say what is worse than in the last release, for a quiet client and in short workloads (BASE=commit, CANDIDATE=commit, ONLY=fleet,put-64)
+	@BASE='$(BASE)' CANDIDATE='$(CANDIDATE)' tests/Benchmarks/compare.sh $(if $(ONLY),--only '$(ONLY)')
+
+counts: ## check the allocations, syncs, written bytes and visited keys per operation against tests/Benchmarks/counts.md
+	@tests/Benchmarks/run.sh --part counts
+
+counts-update: ## rewrite that table
+	@tests/Benchmarks/run.sh --part counts --update
 
 images: ## build the three images with the tag TAG, and push them if RAFT_REGISTRY is set
 	@operator/deploy/images/build.sh $(TAG)

@@ -4,6 +4,7 @@
 # Builds the released commits from the git history into the cache.
 #   build-releases.sh programs   the servers and agents, in releases/COMMIT/Server and releases/COMMIT/Agent
 #   build-releases.sh previous   only the programs of the latest release, to which releases/previous then links
+#   build-releases.sh native     the server of the latest release, with the settings of its image; prints its path
 #   build-releases.sh images     the images, with each release's own script and the commit as their tag; prints their names
 # ONLY_RELEASE=COMMIT builds only that release.
 set -euo pipefail
@@ -47,12 +48,22 @@ build_images() {
   done
 }
 
+build_native() {
+  if [ ! -d "$folder/native" ]; then
+    need_linker >&2
+    with_progress "compiling the native server of $release" \
+      dotnet publish "$folder/source/datastore/Server" -c Release -p:ForImage=true --output "$folder/native.new" --nologo -v quiet >&2
+    mv "$folder/native.new" "$folder/native"
+  fi
+  echo "$folder/native/Raft.Server"
+}
+
 build_previous() { build_programs; ln -sfn "$release" "$raft_cache/releases/previous"; }
 
-[[ ${1:-} =~ ^(programs|previous|images)$ ]] || { echo "usage: $0 programs|previous|images" >&2; exit 2; }
+[[ ${1:-} =~ ^(programs|previous|native|images)$ ]] || { echo "usage: $0 programs|previous|native|images" >&2; exit 2; }
 # The table of releases names each commit in its second column.
 releases=$(sed -nE 's/^\| [0-9][^|]*\| ([0-9a-f]{8}) \|.*/\1/p' "$repository/docs/reference/versions.md")
-[ "$1" != previous ] || releases=$(tail -n 1 <<< "$releases")
+[[ ! $1 =~ previous|native ]] || releases=$(tail -n 1 <<< "$releases")
 for release in ${ONLY_RELEASE:-$releases}; do
   folder=$raft_cache/releases/$release
   extract

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
+using Raft.Benchmarks.Disturbances;
 using Raft.Benchmarks.Loads;
 using Raft.Benchmarks.Parts;
 using Raft.Benchmarks.Reports;
@@ -31,23 +32,40 @@ internal sealed class LoadCommand
     private readonly Option<string> _agent = new("--agent") { Description = "Path of the agent." };
     private readonly Option<string> _commit = new("--commit") { Description = "Commit of the server, for the report." };
     private readonly Option<FileInfo> _report = new("--report") { Description = "The report in which to replace the results of the part." };
+    private readonly Option<FileInfo> _readme = new("--readme") { Description = "The README, which repeats the report's headlines." };
+    private readonly Option<string> _table = new("--table") { Description = "Path of the table of counts." };
+    private readonly Option<bool> _update = new("--update") { Description = "Replace the table of counts instead of checking it." };
 
     public Task<int> RunAsync(string[] args)
     {
         var root = new RootCommand("Compares the performance of this server, etcd, and a server that responds without doing anything.")
         {
             _part, _quick, _rounds, _seconds, _only, _servers, _keys, _target, _noFaults,
-            _data, _raft, _baseline, _etcd, _newerEtcd, _tool, _etcdctl, _apiServer, _agent, _commit, _report,
+            _data, _raft, _baseline, _etcd, _newerEtcd, _tool, _etcdctl, _apiServer, _agent, _commit, _report, _readme, _table, _update,
         };
+        root.Validators.Add(result =>
+        {
+            if (result.GetValue(_part) is Part.Bystander or Part.Compare && FindUnknownName(result.GetValue(_only)) is { } name)
+                result.AddError($"--only: '{name}' is neither a workload nor one of {string.Join(", ", DisturbanceList.Names)}");
+        });
         root.SetAction(MeasureAsync);
         return root.Parse(args).InvokeAsync();
     }
+
+    /// <summary>A mistyped name would select nothing, and a comparison of nothing finds no regression.</summary>
+    private static string? FindUnknownName(string? only) =>
+        only?.Split(',').FirstOrDefault(static name => !DisturbanceList.Names.Contains(name) && LoadList.Matching(name) is []);
 
     private async Task<int> MeasureAsync(ParseResult options, CancellationToken stop)
     {
         var part = options.GetValue(_part) ?? Part.Workloads;
         var (plan, commit) = (CreatePlan(options), options.GetValue(_commit) ?? "unknown");
         plan.Data.Create();
+        if (part == Part.Compare)
+            return await new ComparePart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync();
+        if (part == Part.Counts)
+            return await new CountsPart(plan, stop).RunAsync(GetPath(options, _table), options.GetValue(_update));
+
         var file = options.GetValue(_report)?.FullName;
         if (file is not null)
             new ReportPage(await File.ReadAllTextAsync(file, stop)).RequireBlocksOf(part);
@@ -59,7 +77,7 @@ internal sealed class LoadCommand
             Part.Store => new StorePart(plan, GetPath(options, _tool), options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.Lists => new ListsPart(plan, GetPath(options, _apiServer), stop).RunAsync(),
             Part.Growth => new GrowthPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
-            Part.Tenants => new TenantsPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
+            Part.Bystander => new BystanderPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.ControlPlane => new ControlPlanePart(
                 plan, GetPath(options, _apiServer), GetPath(options, _etcdctl), options.GetValue(_only)?.Split(','), stop).RunAsync(),
             Part.Fleets => new FleetsPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
@@ -77,6 +95,8 @@ internal sealed class LoadCommand
             var page = new ReportPage(await File.ReadAllTextAsync(file, stop)).Update(part, report, setup);
             await File.WriteAllTextAsync(file, page.Text, stop);
             await File.WriteAllTextAsync(Path.ChangeExtension(file, ".svg"), page.DrawChart(), stop);
+            if (options.GetValue(_readme)?.FullName is { } readme)
+                await File.WriteAllTextAsync(readme, page.UpdateReadme(await File.ReadAllTextAsync(readme, stop)), stop);
         }
 
         return report.HasFailures ? 1 : 0;
@@ -90,7 +110,7 @@ internal sealed class LoadCommand
             Part.Workloads when options.GetValue(_newerEtcd) is null => [ServerKind.Raft, ServerKind.Etcd, ServerKind.Ceiling],
             Part.Workloads => [ServerKind.Raft, ServerKind.Etcd, ServerKind.NewerEtcd, ServerKind.Ceiling],
             Part.Fleets when options.GetValue(_newerEtcd) is not null => [ServerKind.Raft, ServerKind.NewerEtcd],
-            Part.Endurance or Part.Disk or Part.Large or Part.Pause => [ServerKind.Raft],
+            Part.Endurance or Part.Disk or Part.Large or Part.Pause or Part.Compare or Part.Counts => [ServerKind.Raft],
             _ => [ServerKind.Raft, ServerKind.Etcd],
         };
         if (options.GetValue(_baseline) is not null)
@@ -105,7 +125,7 @@ internal sealed class LoadCommand
                 Part.Large when !isQuick => LargePart.DefaultKeys,
                 Part.Store => StorePart.DefaultKeys,
                 Part.Lists => ListsPart.DefaultKeys,
-                Part.Growth or Part.Tenants when !isQuick => GrowthPart.DefaultKeys,
+                Part.Growth when !isQuick => GrowthPart.DefaultKeys,
                 Part.ControlPlane => ControlPlanePart.DefaultKeys / (isQuick ? 10 : 1),
                 Part.Fleets => FleetsPart.DefaultAgents / (isQuick ? 10 : 1),
                 Part.Migration => MigrationPart.DefaultKeys / (isQuick ? 10 : 1),
@@ -134,5 +154,5 @@ internal sealed class LoadCommand
     /// <summary>Checks the path before the first measurement, so that a mistake does not abort a long run.</summary>
     private static string GetPath(ParseResult options, Option<string> program) => options.GetValue(program) is var path && File.Exists(path)
         ? Path.GetFullPath(path)
-        : throw new ArgumentException($"{program.Name} must be the path of an executable, got '{path}'");
+        : throw new ArgumentException($"{program.Name} must be the path of a file, got '{path}'");
 }

@@ -8,7 +8,7 @@ internal enum Part
     Store,
     Lists,
     Growth,
-    Tenants,
+    Bystander,
     ControlPlane,
     Fleets,
     Endurance,
@@ -17,4 +17,8 @@ internal enum Part
     Disk,
     Large,
     Pause,
+
+    // These two judge a change, and have no place in the report.
+    Compare,
+    Counts,
 }

@@ -9,7 +9,9 @@
 #   run.sh --part store        compares this server and etcd with large values, in about 12 minutes; another name is tool
 #   run.sh --part lists        compares lists of 40,000 pods, in about 5 minutes
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
-#   run.sh --part tenants      measures how a busy user delays a quiet one, in about 6 minutes
+#   run.sh --part bystander    measures a quiet client beside ten disturbances, in about 25 minutes; --only fleet,leader selects some
+#   run.sh --part tenants      runs only the disturbances of a busy user: list, compare and put
+#   run.sh --part counts       checks the work per operation against counts.md; --update rewrites that table
 #   run.sh --part control-plane  compares stores of 3 and 10 GB under 250 puts of 11 KB per second; this takes about an hour
 #   run.sh --part fleets       compares 1,000 agents (--keys) through restarts, and the writes of many nodes, in about 20 minutes
 #   run.sh --part endurance    restarts, replaces, backs up and restores a store of 30 GB; this takes about 35 minutes, and 55 GB
@@ -82,8 +84,21 @@ if [ "${1:-}" = backup ]; then
   exec "$program" "$@" --data "$data" --raft "$server" --agent "$agent"
 fi
 
-options=()
+options=(--readme "$repository/README.md")
 if [[ $* =~ --part[\ =]tool ]]; then set -- "${@/%tool/store}"; fi
+if [[ $* =~ --part[\ =]tenants ]]; then
+  [[ $* == *--only* ]] || set -- "$@" --only list,compare,put
+  set -- "${@/%tenants/bystander}"
+fi
+if [[ $* =~ --part[\ =]counts ]]; then exec "$program" --data "$data" --raft "$server" --table "$project/counts.md" "$@"; fi
+
+# The full volumes are mounted in a namespace, so that they disappear with the benchmark.
+run=("$program")
+if [[ $* =~ --part[\ =](bystander|compare) ]]; then
+  if unshare --map-root-user --mount true 2> /dev/null; then run=(unshare --map-root-user --mount "$program"); fi
+fi
+if [[ $* =~ --part[\ =]compare ]]; then exec "${run[@]}" --data "$data" --raft "$server" "$@"; fi
+
 if [[ $* =~ ^(--part[\ =][a-z-]+)?$ ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
 if [[ $* =~ --part[\ =]store ]]; then options+=(--tool "$("$project/etcd-benchmark.sh")"); fi
 if [[ $* =~ --part[\ =](lists|control-plane|endurance|migration) ]]; then options+=(--api-server "$(find_api_server)"); fi
@@ -94,5 +109,5 @@ fi
 set -- "${@/%control-plane/ControlPlane}"
 if [ -n "${NEWER_ETCD:-}" ]; then options+=(--newer-etcd "$NEWER_ETCD"); fi
 etcd=$("$repository/operator/deploy/etcd.sh")
-exec "$program" --data "$data" --raft "$server" --etcd "$etcd" --etcdctl "${etcd}ctl" \
+exec "${run[@]}" --data "$data" --raft "$server" --etcd "$etcd" --etcdctl "${etcd}ctl" \
   --commit "$(commit | paste -sd ' ')" "${options[@]}" "$@"

@@ -116,7 +116,7 @@ internal sealed class ControlPlaneRound(
     {
         try
         {
-            return await MeasuredCluster.ReadMetricAsync(member, name);
+            return (await MeasuredCluster.ReadMetricsAsync(member)).GetValueOrDefault(name);
         }
         catch (HttpRequestException)
         {
@@ -152,7 +152,7 @@ internal sealed class ControlPlaneRound(
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(Limit);
         load.Puts.Take();
-        var started = Stopwatch.GetTimestamp();
+        var (started, getWork) = (Stopwatch.GetTimestamp(), Work.Start(cluster));
         try
         {
             await WatchMemoryAsync(run(limit.Token));
@@ -164,6 +164,7 @@ internal sealed class ControlPlaneRound(
             record($"{title}: {Duration}", double.PositiveInfinity);
         }
 
+        getWork().Record(title, record);
         RecordPuts(title);
     }
 

@@ -30,8 +30,11 @@ internal sealed class FleetAgent(AllEndpoints client, string name, CancellationT
 
     public static ByteString KeyOf(int prefix, int number) => ByteString.CopyFromUtf8($"state/{prefix}/{number:d8}");
 
-    /// <summary>Whether the agent is fully connected, and has all changes of the first prefix up to a revision.</summary>
-    public bool Has(long revision) => _hasLease && _isWatching && client.HasAll && Volatile.Read(ref _known[0]) >= revision;
+    /// <summary>Whether it is connected to all members, although one connection suffices to serve it.</summary>
+    public bool HasSpareConnections => client.HasAll;
+
+    /// <summary>Whether the agent has its lease and its watches, and all changes of the first prefix up to a revision.</summary>
+    public bool IsServed(long revision) => _hasLease && _isWatching && Volatile.Read(ref _known[0]) >= revision;
 
     public Task RunAsync() => Task.WhenAny(HoldLeaseAsync(), FollowAsync()).Unwrap();
 

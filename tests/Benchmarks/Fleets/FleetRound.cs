@@ -45,12 +45,14 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
                 await cluster.RestartAsync(member);
             }
         });
+        var restarting = Task.CompletedTask;
         await MeasureAsync("leader killed", async () =>
         {
             var (leader, _) = await cluster.FindLeaderAsync(_writer, end);
             await leader.Process!.KillAsync();
-            await cluster.RestartAsync(leader);
+            restarting = cluster.RestartAsync(leader);
         });
+        await restarting;
         record(UnplannedElections, Math.Max(0, (long)((await cluster.FindLeaderAsync(_writer, end)).Term - firstTerm) - planned));
         record(LostLeases, _agents.Sum(static agent => agent.LostLeases));
         record("fleet: memory of a member (MiB)", cluster.Members.Max(static member => Usage.Of(member.Process!).AnonymousBytes) >> 20);
@@ -71,10 +73,14 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
 
     private async Task MeasureAsync(string step, Func<Task> run)
     {
-        var started = Stopwatch.GetTimestamp();
+        var (started, generatorCpu) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
         await run();
-        var seconds = await WaitForAllAsync() ? Stopwatch.GetElapsedTime(started).TotalSeconds : double.PositiveInfinity;
-        record($"fleet: {step}, until all are served (s)", seconds);
+        Record("all are served", await WaitUntilServedAsync());
+        Record("all spare connections are open", await WaitForAllAsync(static agent => agent.HasSpareConnections));
+        record($"fleet: {step}, CPU time of the generator (s)", (Environment.CpuUsage.TotalTime - generatorCpu).TotalSeconds);
+
+        void Record(string goal, bool isReached) => record(
+            $"fleet: {step}, until {goal} (s)", isReached ? Stopwatch.GetElapsedTime(started).TotalSeconds : double.PositiveInfinity);
     }
 
     private async Task SendChangesAsync(TimeSpan duration)
@@ -83,16 +89,21 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
         var puts = new FixedRate(ChangesPerSecond, () => PutAsync(prefix: 0, Random.Shared.Next(KeysPerPrefix)));
         using (var over = new CancellationTokenSource(duration))
             await puts.RunAsync(over.Token);
-        var isComplete = await WaitForAllAsync();
+        var isComplete = await WaitUntilServedAsync();
         record(MedianPut, puts.Take().Latencies.Percentile(0.5).TotalMilliseconds);
         record(LongestDelay, isComplete ? _agents.Max(static agent => agent.LongestDelay).TotalMilliseconds : double.PositiveInfinity);
     }
 
-    /// <summary>Makes a change, and returns whether all agents have got it, and have their leases and connections, in time.</summary>
-    private async Task<bool> WaitForAllAsync()
+    /// <summary>Makes a change, and returns whether all agents have got it, and have their leases, in time.</summary>
+    private async Task<bool> WaitUntilServedAsync()
     {
-        var (started, revision) = (Stopwatch.GetTimestamp(), await PutAsync(prefix: 0, number: 0));
-        while (!_agents.TrueForAll(agent => agent.Has(revision)))
+        var revision = await PutAsync(prefix: 0, number: 0);
+        return await WaitForAllAsync(agent => agent.IsServed(revision));
+    }
+
+    private async Task<bool> WaitForAllAsync(Predicate<FleetAgent> condition)
+    {
+        for (var started = Stopwatch.GetTimestamp(); !_agents.TrueForAll(condition);)
         {
             await (_running.Find(static agent => agent.IsCompleted) ?? Task.CompletedTask); // reports a fault of the generator
             if (Stopwatch.GetElapsedTime(started) > Patience)

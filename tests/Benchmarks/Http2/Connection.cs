@@ -23,6 +23,7 @@ internal sealed unsafe class Connection : IDisposable
     private static readonly nint Callbacks = NewCallbacks();
 
     private readonly int _port;
+    private readonly IPAddress? _source;
     private readonly List<LoadCall> _calls = [];
     private readonly GCHandle _self;
     private readonly RequestHeaders _headers;
@@ -34,12 +35,16 @@ internal sealed unsafe class Connection : IDisposable
     private int _unsentTo;
     private Exception? _callbackError;
 
-    public Connection(int port)
+    /// <param name="source">The client's own address, or null to let the kernel choose it.</param>
+    /// <param name="token">The token that all calls carry, or null.</param>
+    public Connection(int port, IPAddress? source = null, string? token = null)
     {
-        _port = port;
-        _headers = new($"127.0.0.1:{port}");
+        (_port, _source) = (port, source);
+        _headers = new($"127.0.0.1:{port}", token);
         _self = GCHandle.Alloc(this);
     }
+
+    public Socket? Socket => _socket;
 
     /// <summary>The file descriptor of the socket, or -1 while the connection is closed.</summary>
     public int Descriptor { get; private set; } = -1;
@@ -64,7 +69,7 @@ internal sealed unsafe class Connection : IDisposable
         }
 
         var data = new Nghttp2.DataProvider { Source = call.Slot, Read = &OnRead };
-        var stream = Nghttp2.SubmitRequest(_session, 0, _headers.For(call.Path), RequestHeaders.Count, &data, call.Slot + 1);
+        var stream = Nghttp2.SubmitRequest(_session, 0, _headers.For(call.Path), _headers.Count, &data, call.Slot + 1);
         ThrowOnError(stream);
         _mayHaveFrames = true;
     }
@@ -159,6 +164,8 @@ internal sealed unsafe class Connection : IDisposable
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
+            if (_source is not null)
+                socket.Bind(new IPEndPoint(_source, 0));
             socket.Connect(IPAddress.Loopback, _port);
         }
         catch (SocketException)

@@ -60,6 +60,9 @@ internal abstract class LoadCall
         _ => string.Create(CultureInfo.InvariantCulture, $"grpc-status {GrpcStatus}"),
     };
 
+    /// <summary>The last byte of a message that has been received so far.</summary>
+    protected byte LastByte { get; private set; }
+
     public static byte[] PathOf(string service, string method) => Pinned($"/etcdserverpb.{service}/{method}");
 
     public static byte[] Pinned(string text)
@@ -99,6 +102,7 @@ internal abstract class LoadCall
 
             var part = Math.Min(_missingBytes, data.Length);
             _missingBytes -= part;
+            LastByte = part > 0 ? data[part - 1] : LastByte;
             data = data[part..];
             if (_prefixBytes == PrefixBytes && _missingBytes == 0)
             {

@@ -11,6 +11,9 @@ internal static unsafe partial class Posix
     public const short Writable = 4;
     public const int WouldBlock = 11;
 
+    /// <summary>The socket option IP_MINTTL.</summary>
+    public const int MinimumTtl = 21;
+
     private const int DoNotWait = 0x40;
     private const int NoSignal = 0x4000;
 

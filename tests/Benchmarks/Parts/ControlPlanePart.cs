@@ -56,7 +56,8 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
             The store has {plan.Keys:N0} pods ({small:0.#} GB).{larger} A figure without a range is from one round.
             They are copies of {PodSamples.Count:N0} generated pods of {PodManifest.Applications} applications, as kube-apiserver has stored
             them: {samples.AverageBytes / 1000:0.#} KB on average. One client replaces {PodLoad.PutsPerSecond} random pods per second
-            through the leader, and one watch receives the previous values. This server has a memory limit of 1 GiB.
+            through the leader, and one watch receives the previous values.
+            {ServerKind.LargeStoreMemory} etcd has no limit.
 
             The data includes the history. The list has pages of {PageKeys:N0} keys. etcdctl syncs its file to the members' disk. A member's
             time runs from its start until it serves a linearizable read. ∞ means that an operation failed, or did not finish within

@@ -23,6 +23,8 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
 
     private const long KeptFreeBytes = 10_000_000_000;
 
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromHours(1);
+
     private readonly ServerKind _kind = plan.Servers[0].ForLargeStore();
     private readonly List<string[]> _rows = [];
     private bool _hasFailures;
@@ -40,7 +42,7 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
         await using var restored = new MeasuredCluster(_kind, plan.Data, size: 1);
         var member = restored.Members[0];
         restored.StartUninitialized(member);
-        await TimeAsync("restore one member, with its verification", async () =>
+        await TimeAsync(restored, "restore one member, with its verification", async () =>
         {
             await agent.RestoreAsync(backup, member, revisionBump: 0, stop);
             await MeasuredCluster.WaitUntilWritableAsync(member);
@@ -49,10 +51,11 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
         Check("writes of the backup that it lacks", await writes.CountLostAsync(member, backup.Revision));
 
         var text = string.Create(CultureInfo.InvariantCulture, $"""
-            {Markdown.Table(["step", "result"], _rows)}
+            {Markdown.Table(["step", "result", "CPU of the members (s)", "read from disk (MB)"], _rows)}
 
             One run with {plan.Keys:N0} pods of the large control plane ({live / 1e9:0.#} GB), each written twice without a compaction.
-            Members have a memory limit of 1 GiB. From the rolling restart to the backup, a client creates {AcknowledgedWrites.PerSecond}
+            {ServerKind.LargeStoreMemory}
+            From the rolling restart to the backup, a client creates {AcknowledgedWrites.PerSecond}
             pods per second through all members in turn. The source is deleted before the restore.
             """);
         return new([], text, _hasFailures);
@@ -62,7 +65,7 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
     {
         await using var cluster = new MeasuredCluster(_kind, plan.Data, size: 1);
         await cluster.StartAsync();
-        await TimeAsync("write the data to one member", async () =>
+        await TimeAsync(cluster, "write the data to one member", async () =>
         {
             using var client = new StoreClient(cluster.Members[0], stop);
             await using var load = new PodLoad(client, samples, plan.Keys, stop);
@@ -72,12 +75,12 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
         Add("`dbSize`", $"{await cluster.GetStoreBytesAsync() / 1e9:0.0} GB");
         Add("store on disk", $"{cluster.StoreFileBytes / 1e9:0.0} GB");
         foreach (var name in new[] { "b", "c" })
-            await TimeAsync($"add member {name}", () => JoinAsync(cluster, leader => cluster.AddLearnerAsync(name, leader)));
+            await TimeAsync(cluster, $"add member {name}", () => JoinAsync(cluster, leader => cluster.AddLearnerAsync(name, leader)));
 
         var writes = new AcknowledgedWrites(cluster, samples, stop);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var writing = writes.RunAsync(end.Token);
-        await TimeAsync("rolling restart", async () =>
+        await TimeAsync(cluster, "rolling restart", async () =>
         {
             foreach (var member in cluster.Members)
             {
@@ -86,15 +89,16 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
                 await cluster.WaitUntilCaughtUpAsync(member);
             }
         });
-        await TimeAsync("replace a member", () =>
+        await TimeAsync(cluster, "replace a member", () =>
             JoinAsync(cluster, leader => cluster.ReplaceAsync(cluster.Members.First(member => member != leader), leader)));
         BackupResult backup = null!;
-        await TimeAsync("backup, with the hashes of its members", async () => backup = await agent.BackUpAsync(cluster, stop));
+        await TimeAsync(cluster, "backup, with the hashes of its members", async () =>
+            backup = await agent.BackUpAsync(cluster, stop));
         await end.CancelAsync();
         await writing;
 
         uint[] hashes = [];
-        await TimeAsync("`HashKV` on all members at once", async () =>
+        await TimeAsync(cluster, "`HashKV` on all members at once", async () =>
             hashes = await Task.WhenAll(cluster.Members.Select(member => HashAsync(member, backup.Revision))));
         Add("anonymous memory of a member", $"{cluster.AnonymousBytes >> 20} MiB");
         Add("acknowledged writes", $"{Figure.Format(writes.Count)}");
@@ -119,11 +123,11 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
             .Hash;
     }
 
-    private async Task TimeAsync(string step, Func<Task> run)
+    private async Task TimeAsync(MeasuredCluster cluster, string step, Func<Task> run)
     {
-        var started = Stopwatch.GetTimestamp();
-        await run();
-        Add(step, $"{Figure.Format(Stopwatch.GetElapsedTime(started).TotalSeconds)} s");
+        var (started, getWork) = (Stopwatch.GetTimestamp(), Work.Start(cluster));
+        await run().WaitAsync(StepTimeout, stop);
+        Add(step, $"{Figure.Format(Stopwatch.GetElapsedTime(started).TotalSeconds)} s", getWork());
     }
 
     private void Check(string step, int faults)
@@ -132,9 +136,10 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
         Add(step, $"{faults}");
     }
 
-    private void Add(string step, FormattableString result)
+    private void Add(string step, FormattableString result, Work? work = null)
     {
-        _rows.Add([step, result.ToString(CultureInfo.InvariantCulture)]);
+        _rows.Add(
+            [step, result.ToString(CultureInfo.InvariantCulture), Figure.Format(work?.Cpu.TotalSeconds), Figure.Format(work?.ReadMB)]);
         Console.Error.WriteLine(string.Join(": ", _rows[^1]));
     }
 }

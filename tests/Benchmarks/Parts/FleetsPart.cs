@@ -13,6 +13,8 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
 {
     public const int DefaultAgents = 1_000;
 
+    private static readonly TimeSpan RoundTimeout = TimeSpan.FromMinutes(15);
+
     private readonly ServerFigures _figures = new();
 
     public async Task<PartReport> RunAsync()
@@ -27,8 +29,8 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
 
             - **Fleet:** {plan.Keys:N0} agents start at {FleetRound.JoinsPerSecond} per second, each at its own address. An agent renews a
               lease of {FleetAgent.LeaseSeconds} s, and lists and watches {FleetAgent.Prefixes} prefixes of {FleetRound.KeysPerPrefix} keys.
-              Then each member is restarted in turn, and the leader is killed and started again. A step ends when all agents have their
-              lease, their connections and a new change. ∞ means that they did not within {FleetRound.Patience.TotalSeconds} s.
+              Then each member is restarted in turn, and the leader is killed and started again. An agent is served when it has its
+              lease and a new change, for which one connection suffices. ∞ means not within {FleetRound.Patience.TotalSeconds} s.
             - **Changes:** that fleet then gets {FleetRound.ChangesPerSecond} changes per second for {duration.TotalSeconds} s.
             - **Nodes:** each node updates a Lease every 10 s and a status of 4 kB every 5 minutes, and causes an Event every 100 s. Three
               API servers write these with a comparison, watch them, and compact. Every {duration.TotalSeconds} s of that,
@@ -54,7 +56,7 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
             await using var cluster = new TlsCluster(kind, plan.Data);
             await cluster.StartAsync();
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            await run(cluster, _figures.RecorderOf(kind.Name), end.Token);
+            await run(cluster, _figures.RecorderOf(kind.Name), end.Token).WaitAsync(RoundTimeout, stop);
             await end.CancelAsync();
         }
     }

@@ -28,9 +28,9 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
         }
 
         var text = $"""
-            {_small.FormatRatios($"time with {_few:N0} keys (ms)")}
+            {_small.FormatLeads($"time with {_few:N0} keys (ms)")}
 
-            {_large.FormatRatios($"time with {plan.Keys:N0} keys (ms)")}
+            {_large.FormatLeads($"time with {plan.Keys:N0} keys (ms)")}
 
             Each size runs on a new cluster, with values of {GrowthRound.ValueBytes} B that are put in random order. Requests go to the
             leader. No count can be reused. Its time is the median of nine repetitions. A restart follows kill -9, and lasts until the
@@ -45,6 +45,7 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
             Headlines =
             [
                 Head($"snapshot of {plan.Keys:N0} keys", GrowthRound.Snapshot),
+                Head($"restart with {plan.Keys:N0} keys", GrowthRound.Restart),
                 Head("revoke a lease with 10,000 keys", GrowthRound.Revoke),
                 Head($"slowest put while {plan.Keys:N0} deletions are compacted", GrowthRound.SlowestPut),
             ],
@@ -60,11 +61,11 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
             GrowthRound.FirstPage or GrowthRound.Count or GrowthRound.FirstKey => [Ratio(0.1, plan.Keys), Grows(2)],
             GrowthRound.Snapshot => [Ratio(2, _few), Ratio(0.8, plan.Keys), Grows(13)],
             GrowthRound.Compact => [Ratio(0.5, plan.Keys), Grows(13)],
-            GrowthRound.Window => [],
             GrowthRound.Restart => [Ratio(1, _few), Ratio(1, plan.Keys)],
             GrowthRound.Revoke => [Ratio(1, _few), Ratio(1, plan.Keys)],
             GrowthRound.SlowestPut => [Ratio(3, plan.Keys)],
-            _ => [Grows(13)],
+            GrowthRound.AllPages or GrowthRound.Delete => [Grows(13)],
+            _ => [],
         };
 
         TargetRow Ratio(double limit, int keys) => TargetRow.AtMost(limit, $"{title}, {keys:N0} keys", ToEtcd(keys, title));

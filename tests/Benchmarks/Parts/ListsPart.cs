@@ -46,7 +46,7 @@ internal sealed class ListsPart(BenchmarkPlan plan, string apiServer, Cancellati
         }
 
         var text = $"""
-            {_results.FormatRatios($"{plan.Keys:N0} keys")}
+            {_results.FormatLeads($"{plan.Keys:N0} keys")}
 
             The pods are those of the [large control plane](#a-large-control-plane), written in random order. The clusters are idle, and
             take turns in {plan.Rounds ?? Rounds} rounds, after one to warm up. One client lists through the leader, and decodes the pages.

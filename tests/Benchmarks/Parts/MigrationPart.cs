@@ -13,14 +13,16 @@ internal sealed class MigrationPart(BenchmarkPlan plan, string apiServer, string
     /// <summary>Small enough that both clusters together leave idle time on two cores.</summary>
     public const int DefaultKeys = 20_000;
 
+    private static readonly TimeSpan RoundTimeout = TimeSpan.FromHours(1);
+
     public async Task<PartReport> RunAsync()
     {
         var samples = await PodSamples.LoadAsync(apiServer, plan.Servers.First(static kind => !kind.IsEtcd), plan.Data, stop);
         var steadyTime = TimeSpan.FromSeconds(plan.Seconds ?? 20);
         var nearby = new MigrationSetup(plan.Keys, Leases: 1_000, RoundTrip: TimeSpan.Zero, steadyTime);
         var distant = new MigrationSetup(plan.Keys / 10, Leases: 10_000, RoundTrip: TimeSpan.FromMilliseconds(80), steadyTime);
-        var near = await new MigrationRound(plan, nearby, samples, agentProgram, stop).RunAsync();
-        var far = await new MigrationRound(plan, distant, samples, agentProgram, stop).RunAsync();
+        var near = await new MigrationRound(plan, nearby, samples, agentProgram, stop).RunAsync().WaitAsync(RoundTimeout, stop);
+        var far = await new MigrationRound(plan, distant, samples, agentProgram, stop).RunAsync().WaitAsync(RoundTimeout, stop);
 
         var rows = near.Keys.Select(title => new[] { title, Figure.Format(near[title]), Figure.Format(far[title]) });
         var text = string.Create(CultureInfo.InvariantCulture, $"""

@@ -37,9 +37,9 @@ internal sealed class StorePart(BenchmarkPlan plan, string tool, string[]? only,
         }
 
         var text = $"""
-            {_results.FormatRatios("workload")}
+            {_results.FormatLeads("workload")}
 
-            The `benchmark` tool of etcd 3.4 sends the puts to all members. It needs much CPU time itself, which moves the ratios of
+            The `benchmark` tool of etcd 3.4 sends the puts to all members. It needs much CPU time itself, which moves the leads in
             throughput closer to 1. It also repeats one value, which compresses well. The row for disk writes therefore has its own puts,
             each with new random bytes, and counts all members until they are idle.
 

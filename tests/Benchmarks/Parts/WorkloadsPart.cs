@@ -30,7 +30,14 @@ internal sealed class WorkloadsPart(BenchmarkPlan plan, CancellationToken stop)
         return new(new WorkloadTargets(_results).Evaluate(), tables.Write(), _results.HasFailures)
         {
             Details = tables.WriteDetails(),
-            Headlines = [Throughput("linearizable gets/s, 64 clients", "get-64"), Throughput("puts/s, 64 clients", "put-64")],
+            Headlines =
+            [
+                Throughput("linearizable gets/s, 64 clients", "get-64"), Throughput("puts/s, 64 clients", "put-64"),
+                Throughput("events/s, 1,000 streams that watch one key", "watch-1000"),
+                Headline.Of(
+                    $"memory with {plan.Keys:N0} small keys (MiB)", server => _results.Of(server, "get-64", static one => one.ResidentMiB)),
+                Headline.Of("restart with these keys (ms)", server => _results.Milliseconds(server, Moment.RestartWithData)),
+            ],
         };
 
         Headline Throughput(string title, string load) =>

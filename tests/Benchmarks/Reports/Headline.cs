@@ -8,7 +8,7 @@ namespace Raft.Benchmarks.Reports;
 internal sealed record Headline(string Title, Series Raft, Series Etcd, bool IsHigherBetter)
 {
     /// <summary>How many times better this server is than etcd, by the two medians that the row shows.</summary>
-    public double? Lead => IsHigherBetter ? Raft.Median / Etcd.Median : Etcd.Median / Raft.Median;
+    public double? Lead => Raft.LeadOver(Etcd, IsHigherBetter);
 
     public static Headline Of(string title, Func<string, Series> ofServer, bool isHigherBetter = false) =>
         new(title, ofServer(ServerKind.Raft), ofServer(ServerKind.Etcd), isHigherBetter);

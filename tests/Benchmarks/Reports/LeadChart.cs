@@ -7,7 +7,7 @@ namespace Raft.Benchmarks.Reports;
 /// <summary>Creates <c>docs/benchmarks.svg</c>. Its scale is logarithmic, so twice as good and half as good have equal bars.</summary>
 internal static class LeadChart
 {
-    private const int LabelWidth = 400;
+    private const int LabelWidth = 460;
     private const int BarsWidth = 400;
     private const int RowHeight = 24;
     private const int Margin = 40;

@@ -8,11 +8,13 @@ namespace Raft.Benchmarks.Reports;
 
 /// <summary>
 /// Updates <c>docs/benchmarks.md</c>. The page has a generated block for each part, and one for the headlines. Its headings, and the
-/// explanations around the blocks, are written by hand.
+/// explanations around the blocks, are written by hand. The README has a block for the headlines too.
 /// </summary>
 internal sealed partial class ReportPage(string text)
 {
     private const string Headlines = "headlines";
+
+    private static readonly string[] Header = ["measurement", ServerKind.Raft, ServerKind.Etcd, "lead", "etcd's version", "part"];
 
     public string Text => text;
 
@@ -24,26 +26,32 @@ internal sealed partial class ReportPage(string text)
     /// <summary>Replaces the results of one part, and keeps those of the others.</summary>
     /// <param name="setup">A paragraph about the builds and the machine.</param>
     public ReportPage Update(Part part, PartReport report, string setup) =>
-        Replace(Headlines, ListHeadlines(NameOf(part), report)).Replace(NameOf(part), report.Format(setup));
+        Replace(NameOf(part), report.Format(setup)).UpdateHeadlines(NameOf(part), report);
 
-    public string DrawChart() => LeadChart.Draw([.. HeadlineRows.Select(static row => (row[0], Figure.Parse(row[3])))]);
+    /// <summary>Returns the README with this page's headlines, without their links.</summary>
+    public string UpdateReadme(string readme) =>
+        new ReportPage(readme).Replace(Headlines, Markdown.Table(Header[..^1], HeadlineRows.Select(static row => row[..^1]))).Text;
+
+    public string DrawChart() =>
+        LeadChart.Draw([.. HeadlineRows.Select(static row => ($"{row[0]}; etcd {row[4]}", Figure.Parse(row[3])))]);
 
     private IEnumerable<string[]> HeadlineRows => Markdown.ParseRows(Find(Headlines).Value);
 
-    private string ListHeadlines(string part, PartReport report)
+    private ReportPage UpdateHeadlines(string part, PartReport report)
     {
         var rows = Block().Matches(text).SelectMany(block =>
         {
             var heading = text[..block.Index].Split("\n## ")[^1].Split('\n')[0];
             var name = block.Groups["name"].Value;
             var link = $"[{name}](#{heading.ToLowerInvariant().Replace(' ', '-')})";
-            return name != part
-                ? HeadlineRows.Where(row => row[^1] == link)
+            var figures = name != part
+                ? HeadlineRows.Where(row => row[^1] == link).Select(static row => row[..4])
                 : from row in report.Headlines
                   where row.Lead is > 0 and < double.PositiveInfinity
-                  select new[] { row.Title, row.Raft.FormatMedian(), row.Etcd.FormatMedian(), Figure.Format(row.Lead), link };
+                  select new[] { row.Title, row.Raft.FormatMedian(), row.Etcd.FormatMedian(), Figure.Format(row.Lead) };
+            return figures.Select(row => (string[])[.. row, EtcdVersion().Match(block.Value).Groups[1].Value, link]);
         });
-        return Markdown.Table(["measurement", ServerKind.Raft, ServerKind.Etcd, "lead", "part"], rows);
+        return Replace(Headlines, Markdown.Table(Header, rows));
     }
 
     private ReportPage Replace(string name, string content)
@@ -57,4 +65,7 @@ internal sealed partial class ReportPage(string text)
 
     [GeneratedRegex(@"(?ms)^<!-- generated: (?<name>[a-z-]+) -->\n(?<content>.*?)^<!-- end -->$")]
     private static partial Regex Block();
+
+    [GeneratedRegex(@"(?m)^\*Part .*, etcd ([0-9.]*[0-9])")]
+    private static partial Regex EtcdVersion();
 }

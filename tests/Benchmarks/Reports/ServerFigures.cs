@@ -23,15 +23,16 @@ internal sealed class ServerFigures
     /// <summary>Returns the values of this server, divided by those of another one.</summary>
     public Series RatioTo(string other, string title) => Of(ServerKind.Raft, title).RelativeTo(Of(other, title));
 
-    /// <summary>Returns a table of the medians and their ratios.</summary>
-    public string FormatRatios(string heading)
+    /// <summary>Returns a table of the medians and this server's leads. More is better only for rates, whose titles end in "/s".</summary>
+    public string FormatLeads(string heading)
     {
         var others = Servers.Except([ServerKind.Raft]).ToList();
         return Markdown.Table(
-            [heading, .. Servers, .. others.Select(static other => $"raft / {other}")],
+            [heading, .. Servers, .. others.Select(static other => $"lead over {other}")],
             from title in Titles
-            let medians = Servers.Select(server => Of(server, title).FormatMedian())
-            select (string[])[title, .. medians, .. others.Select(other => RatioTo(other, title).FormatSpread())]);
+            let isRate = title.EndsWith("/s", StringComparison.Ordinal)
+            let leads = others.Select(other => Of(ServerKind.Raft, title).FormatLeadOver(Of(other, title), isHigherBetter: isRate))
+            select (string[])[title, .. Servers.Select(server => Of(server, title).FormatMedian()), .. leads]);
     }
 
     /// <summary>Returns a table of the medians and their ranges.</summary>

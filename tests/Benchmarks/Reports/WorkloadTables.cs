@@ -8,12 +8,12 @@ namespace Raft.Benchmarks.Reports;
 /// <summary>Creates the report's section on the workloads.</summary>
 internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
 {
-    private static readonly (string Title, Func<Measurement, double> Value)[] Ratios =
+    private static readonly (string Title, Func<Measurement, double> Value, bool IsHigherBetter)[] Leads =
     [
-        ("throughput", static one => one.PerSecond),
-        ("p99", static one => one.P99Ms),
-        ("p99.9", static one => one.P999Ms),
-        ("server CPU", static one => one.ServerCpuUs),
+        ("throughput", static one => one.PerSecond, true),
+        ("p99", static one => one.P99Ms, false),
+        ("p99.9", static one => one.P999Ms, false),
+        ("server CPU", static one => one.ServerCpuUs, false),
     ];
 
     private static readonly (string Title, Func<Measurement, double> Value)[] Details =
@@ -59,26 +59,30 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
         """;
 
     private string Summarize() => Markdown.Table(
-        ["workload", "clients", "rounds", "requests/s", "ratio to etcd", "p99 (ms)", "server CPU (µs)", "memory (MiB)"],
+        ["workload", "clients", "rounds", "requests/s", "lead over etcd", "p99 (ms)", "server CPU (µs)", "memory (MiB)"],
         from load in plan.Loads
         let seconds = results.Of(ServerKind.Raft, load.Name, static one => one.Resources.Time.TotalSeconds)
         where seconds.Rounds > 0
         select (string[])
         [
             load.Title, $"{load.Clients}", $"{seconds.Rounds} × {seconds.Median:0.#} s", Medians(load, static one => one.PerSecond),
-            results.RatioTo(ServerKind.Etcd, load.Name, static one => one.PerSecond).FormatSpread(), Medians(load, static one => one.P99Ms),
+            FormatLead(ServerKind.Etcd, load, Leads[0]), Medians(load, static one => one.P99Ms),
             Medians(load, static one => one.ServerCpuUs), Medians(load, static one => one.ResidentMiB),
         ]);
 
     private string Medians(Load load, Func<Measurement, double> value) =>
         string.Join(" / ", DurableServers.Select(server => results.Of(server, load.Name, value).FormatMedian()));
 
-    private string Compare(string other) => $"### Ratios: raft / {other}\n\n" + Markdown.Table(
-        ["workload", "clients", "rounds", .. Ratios.Select(static ratio => ratio.Title)],
+    private string FormatLead(string other, Load load, (string Title, Func<Measurement, double> Value, bool IsHigherBetter) figure) =>
+        results.Of(ServerKind.Raft, load.Name, figure.Value)
+            .FormatLeadOver(results.Of(other, load.Name, figure.Value), figure.IsHigherBetter);
+
+    private string Compare(string other) => $"### Lead over {other}\n\n" + Markdown.Table(
+        ["workload", "clients", "rounds", .. Leads.Select(static figure => figure.Title)],
         from load in plan.Loads
         let seconds = results.Of(other, load.Name, static one => one.Resources.Time.TotalSeconds)
         where seconds.Rounds > 0
-        let cells = Ratios.Select(ratio => results.RatioTo(other, load.Name, ratio.Value).FormatSpread())
+        let cells = Leads.Select(figure => FormatLead(other, load, figure))
         select (string[])[load.Title, $"{load.Clients}", $"{seconds.Rounds} × {seconds.Median:0.#} s", .. cells]);
 
     private string ListDetails() => Markdown.Table(

@@ -14,6 +14,7 @@ namespace Raft.Benchmarks.Servers;
 internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int size = 3) : IAsyncDisposable
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(20);
     private static readonly TimeSpan ReconnectBackoff = TimeSpan.FromMilliseconds(20);
 
     private readonly LocalCluster _cluster = new(kind.Program, size, data.FullName);
@@ -63,13 +64,16 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
         return (learner, id);
     }
 
-    /// <summary>Returns the sum of all series of a metric.</summary>
-    public static async Task<double> ReadMetricAsync(LocalMember member, string name)
+    /// <summary>Returns the sum of all series of each metric.</summary>
+    public static async Task<Dictionary<string, double>> ReadMetricsAsync(LocalMember member)
     {
         using var http = new HttpClient();
         return (await http.GetStringAsync(new Uri(member.MetricsUrl + "/metrics"))).Split('\n')
-            .Where(line => line.Split('{', ' ')[0] == name)
-            .Sum(static line => double.Parse(line[line.LastIndexOf(' ')..], System.Globalization.CultureInfo.InvariantCulture));
+            .Where(static line => line is [not '#', ..])
+            .AggregateBy(static line => line.Split('{', ' ')[0], 0.0, static (sum, line) => sum + ParseSample(line)).ToDictionary();
+
+        static double ParseSample(string line) =>
+            double.TryParse(line[line.LastIndexOf(' ')..], System.Globalization.CultureInfo.InvariantCulture, out var value) ? value : 0;
     }
 
     /// <summary>Starts all members and waits until each has acknowledged a write.</summary>
@@ -111,16 +115,19 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
         LocalCluster.WaitUntilAsync($"member {member.Name} has caught up", member, async () => await ReadAsync(member) is not null);
 
     /// <summary>Waits for a second in which all members together use less than a tenth of a core.</summary>
+    /// <exception cref="TimeoutException">The members have stayed busy.</exception>
     public async Task WaitUntilIdleAsync(CancellationToken stop)
     {
         var interval = TimeSpan.FromSeconds(1);
-        TimeSpan before;
-        do
+        for (var waited = Stopwatch.StartNew(); waited.Elapsed < StepTimeout;)
         {
-            before = CpuTime;
+            var getWork = Work.Start(this);
             await Task.Delay(interval, stop);
+            if (getWork().Cpu <= interval / 10)
+                return;
         }
-        while (CpuTime - before > interval / 10);
+
+        throw new TimeoutException($"the members of {kind.Name} are still busy after {StepTimeout.TotalMinutes} minutes");
     }
 
     /// <summary>Returns the median time of an operation in milliseconds, once all members have caught up.</summary>
@@ -131,7 +138,7 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
         for (var repetition = 0; repetition < repetitions; repetition++)
         {
             var started = Stopwatch.GetTimestamp();
-            await run(repetition);
+            await run(repetition).WaitAsync(StepTimeout);
             times.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
         }
 
@@ -145,7 +152,8 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
     public async Task CompactAsync()
     {
         var header = await GetHeaderAsync();
-        await new KV.KVClient(_cluster.GetChannel(Members[0])).CompactAsync(new() { Revision = header.Revision });
+        await new KV.KVClient(_cluster.GetChannel(Members[0])).CompactAsync(
+            new() { Revision = header.Revision }, deadline: DateTime.UtcNow + StepTimeout);
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
@@ -155,7 +163,8 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
         .Sum(static path => new FileInfo(path) is { Exists: true } file ? file.Length : 0);
 
     private async Task<ResponseHeader> ReadAsync(LocalMember member) =>
-        (await new KV.KVClient(_cluster.GetChannel(member)).RangeAsync(new() { Key = ByteString.CopyFromUtf8("probe") })).Header;
+        (await new KV.KVClient(_cluster.GetChannel(member)).RangeAsync(
+            new() { Key = ByteString.CopyFromUtf8("probe") }, deadline: DateTime.UtcNow + StepTimeout)).Header;
 
     private static async Task PutAsync(GrpcChannel channel, TimeSpan timeout) => await new KV.KVClient(channel).PutAsync(
         new PutRequest { Key = ByteString.CopyFromUtf8("probe"), Value = ByteString.CopyFromUtf8("probe") },

@@ -41,9 +41,28 @@ internal sealed record ServerKind(ServerProgram Program, bool IsDurable)
 
     public bool IsEtcd => Name is Etcd or NewerEtcd;
 
-    /// <summary>Sets the memory limit of this server, and a quota that holds tens of GB. etcd has no such limit.</summary>
-    public ServerKind ForLargeStore() =>
-        IsEtcd ? this : this with { Program = Program.With("--memory-limit=1GiB", $"--quota-backend-bytes={64L << 30}") };
+    /// <summary>What <see cref="ForLargeStore"/> means on this machine, as a sentence for the report.</summary>
+    public static string LargeStoreMemory => MemoryGroup.IsAvailable()
+        ? "A control group limits each member of this server to 1 GiB, including its page cache."
+        : "This server has `--memory-limit=1GiB`. **Nothing enforces that here,** so its page cache can use the whole machine.";
+
+    /// <summary>Sets the memory limit of this server, and a quota that holds tens of GB. etcd cannot run within that limit.</summary>
+    public ServerKind ForLargeStore() => IsEtcd ? this : this with
+    {
+        Program = Program.With("--memory-limit=1GiB", $"--quota-backend-bytes={64L << 30}") with
+        {
+            EnforcedMemoryBytes = MemoryGroup.IsAvailable() ? 1L << 30 : null,
+        },
+    };
+
+    /// <summary>Makes the sizes of pools and caches independent of the machine's cores and memory.</summary>
+    public ServerKind OnFixedMachine() => this with
+    {
+        Program = Program.With("--memory-limit=1GiB") with
+        {
+            Variables = new Dictionary<string, string>(Program.Variables) { ["DOTNET_PROCESSOR_COUNT"] = "2" },
+        },
+    };
 
     public static ServerKind OfRaft(string name, string path) =>
         new(new ServerProgram(name, path, "/readyz") { Options = [Quota, "--log-level=warn"], Variables = Image }, IsDurable: true);

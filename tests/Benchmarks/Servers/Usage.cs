@@ -13,19 +13,20 @@ namespace Raft.Benchmarks.Servers;
 /// The resident memory excluding mapped files. etcd maps its database, and the kernel can reclaim these pages. The datastore uses the
 /// kernel page cache, which is not attributed to any process.
 /// </param>
-internal readonly record struct Usage(TimeSpan Cpu, long ResidentBytes, long AnonymousBytes)
+/// <param name="ReadBytes">The bytes that the page cache could not provide, since the process started.</param>
+internal readonly record struct Usage(TimeSpan Cpu, long ResidentBytes, long AnonymousBytes, long ReadBytes)
 {
-    private const string Anonymous = "RssAnon:";
-
     public static Usage Of(ChildProcess member)
     {
         using var process = Process.GetProcessById(member.Id);
-        return new(process.TotalProcessorTime, process.WorkingSet64, AnonymousBytesOf(process.Id));
+        return new(
+            process.TotalProcessorTime, process.WorkingSet64, 1024 * Read(member, "status", "RssAnon"), Read(member, "io", "read_bytes"));
     }
 
-    /// <summary>Parses a line such as "RssAnon:     1234 kB".</summary>
-    private static long AnonymousBytesOf(int process) => 1024 * long.Parse(
-        File.ReadLines($"/proc/{process}/status")
-            .First(static line => line.StartsWith(Anonymous, StringComparison.Ordinal))[Anonymous.Length..^2].Trim(),
+    /// <summary>Returns the number from a line such as "RssAnon:     1234 kB", in one of the files of a process.</summary>
+    public static long Read(ChildProcess member, string file, string name) => long.Parse(
+        File.ReadLines($"/proc/{member.Id}/{file}")
+            .Select(static line => line.Split([':', ' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
+            .First(words => words[0] == name)[1],
         CultureInfo.InvariantCulture);
 }

@@ -19,6 +19,7 @@ internal sealed class GrowthRound(
     public const string FirstKey = "limit 1 in a transaction";
     public const string Restart = "restart of all members";
     public const string Snapshot = "snapshot";
+    public const string Delete = "delete all keys";
     public const string Compact = "compact these deletions";
     public const string Window = "window: until the files are deleted";
     public const string SlowestPut = "slowest other put in that window";
@@ -41,7 +42,7 @@ internal sealed class GrowthRound(
             if (isSelected("pages"))
                 await ListAsync();
             if (isSelected("snapshot"))
-                await MeasureAsync(Snapshot, 1, _ => ReadSnapshotAsync(client));
+                await MeasureOnceAsync(Snapshot, () => ReadSnapshotAsync(client));
             if (isSelected("revoke"))
                 await RevokeAsync(client);
         }
@@ -82,7 +83,7 @@ internal sealed class GrowthRound(
         limit.CancelAfter(TimeSpan.FromSeconds(ListSecondsMax));
         try
         {
-            await MeasureAsync(AllPages, 1, async _ => Expect(keys, (await client.ListAsync(Prefix)).Count));
+            await MeasureOnceAsync(AllPages, async () => Expect(keys, (await client.ListAsync(Prefix)).Count));
         }
         catch (RpcException) when (limit.IsCancellationRequested)
         {
@@ -117,7 +118,7 @@ internal sealed class GrowthRound(
     private async Task DeleteAsync()
     {
         using var client = await ConnectAsync();
-        await MeasureAsync("delete all keys", 1, async _ =>
+        await MeasureOnceAsync(Delete, async () =>
         {
             // A server may time out and still apply the delete. It is complete when the keys are gone.
             await ((Task)client.DeleteAsync(Prefix)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -129,7 +130,7 @@ internal sealed class GrowthRound(
         await cluster.PutAsync(leader, TimeSpan.FromMinutes(1));
         var request = new CompactionRequest { Revision = (await cluster.GetHeaderAsync()).Revision, Physical = true };
         var window = new Stopwatch();
-        await MeasureAsync(Compact, 1, async _ =>
+        await MeasureOnceAsync(Compact, async () =>
         {
             window.Start();
             await PutUntilAsync(client.Kv.CompactAsync(request, cancellationToken: stop).ResponseAsync);
@@ -154,6 +155,18 @@ internal sealed class GrowthRound(
 
             await work;
         }
+    }
+
+    private async Task MeasureOnceAsync(string title, Func<Task> run)
+    {
+        var work = default(Work);
+        await MeasureAsync(title, 1, async _ =>
+        {
+            var getWork = Work.Start(cluster);
+            await run();
+            work = getWork();
+        });
+        work.Record(title, record);
     }
 
     private async Task MeasureAsync(string title, int repetitions, Func<int, Task> run) =>

@@ -9,7 +9,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Benchmarks.Store;
 
 /// <summary>Operations on all keys under a prefix, which must end with a slash.</summary>
-internal sealed class StoreClient(LocalMember member, CancellationToken stop) : IDisposable
+internal sealed class StoreClient(GrpcChannel channel, CancellationToken stop) : IDisposable
 {
     public const int PageKeys = 500;
     public const int KeysPerTransaction = 100;
@@ -17,12 +17,12 @@ internal sealed class StoreClient(LocalMember member, CancellationToken stop) : 
 
     private static readonly byte[] Noise = RandomNumberGenerator.GetBytes(16 << 20);
 
-    public GrpcChannel Channel { get; } = GrpcChannel.ForAddress(member.ClientUrl, new()
+    public StoreClient(LocalMember member, CancellationToken stop)
+        : this(Connect(member), stop)
     {
-        MaxReceiveMessageSize = null,
-        HttpHandler = new SocketsHttpHandler { InitialHttp2StreamWindowSize = 16 << 20 },
-        DisposeHttpClient = true,
-    });
+    }
+
+    public GrpcChannel Channel => channel;
 
     public KV.KVClient Kv => new(Channel);
 
@@ -81,4 +81,11 @@ internal sealed class StoreClient(LocalMember member, CancellationToken stop) : 
     }
 
     public void Dispose() => Channel.Dispose();
+
+    private static GrpcChannel Connect(LocalMember member) => GrpcChannel.ForAddress(member.ClientUrl, new()
+    {
+        MaxReceiveMessageSize = null,
+        HttpHandler = new SocketsHttpHandler { InitialHttp2StreamWindowSize = 16 << 20 },
+        DisposeHttpClient = true,
+    });
 }

@@ -23,6 +23,7 @@ public sealed class LocalCluster : IAsyncDisposable
 
     private readonly DirectoryInfo _folder;
     private readonly Dictionary<string, GrpcChannel> _channels = [];
+    private readonly List<string> _memoryGroups = [];
 
     /// <summary>Creates the members without starting them.</summary>
     /// <param name="size">The number of members.</param>
@@ -114,7 +115,17 @@ public sealed class LocalCluster : IAsyncDisposable
     }
 
     /// <summary>Restarts a member with its previous arguments.</summary>
-    public void Restart(LocalMember member) => member.Process = ChildProcess.Start(Program.Path, member.Arguments, Program.Variables);
+    public void Restart(LocalMember member)
+    {
+        string[] words = [Program.Path, .. member.Arguments];
+        if (Program.EnforcedMemoryBytes is { } bytes)
+        {
+            _memoryGroups.Add($"{_folder.Name}-{member.Name}");
+            words = [.. MemoryGroup.Create(_memoryGroups[^1], bytes), .. words];
+        }
+
+        member.Process = ChildProcess.Start(words[0], words[1..], Program.Variables);
+    }
 
     /// <summary>Returns the channel to a member's client URL. The cluster owns and disposes the channel.</summary>
     public GrpcChannel GetChannel(LocalMember member) => GetChannel(member.ClientUrl);
@@ -203,10 +214,11 @@ public sealed class LocalCluster : IAsyncDisposable
         }
 
         _folder.Delete(recursive: true);
+        _memoryGroups.ForEach(MemoryGroup.Remove);
     }
 
     /// <summary>A member is ready before the cluster version has risen, and before the leader has reported the free space.</summary>
-    private async Task WaitUntilSettledAsync()
+    public async Task WaitUntilSettledAsync()
     {
         using var http = new HttpClient();
         foreach (var member in Members)

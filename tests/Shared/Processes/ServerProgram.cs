@@ -28,6 +28,9 @@ public sealed record ServerProgram(string Name, string Path, string ReadyPath)
     /// <summary>Environment variables for the member processes.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>The limit of each member's <see cref="MemoryGroup"/>, or null to run without one.</summary>
+    public long? EnforcedMemoryBytes { get; init; }
+
     public ServerProgram With(params IEnumerable<string> options) => this with { Options = [.. Options, .. options] };
 
     /// <summary>Returns the flags with which a member bootstraps or joins a cluster.</summary>

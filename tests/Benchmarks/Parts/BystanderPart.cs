@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Benchmarks.Bystander;
+using Raft.Benchmarks.Disturbances;
+using Raft.Benchmarks.Reports;
+using Raft.Benchmarks.Servers;
+
+namespace Raft.Benchmarks.Parts;
+
+/// <summary>Measures a quiet client beside each disturbance.</summary>
+/// <param name="only">The disturbances to run, or null for all.</param>
+internal sealed class BystanderPart(BenchmarkPlan plan, string[]? only, CancellationToken stop)
+{
+    /// <summary>The targets for the median put, in milliseconds, beside a busy tenant.</summary>
+    private static readonly (string Disturbance, double Ms)[] PutTargets = [("list", 5), ("compare", 50), ("put", 40)];
+
+    private readonly List<(string Server, string Disturbance, Observation Seen)> _results = [];
+
+    private List<string> Names => [.. _results.Select(static result => result.Disturbance).Distinct()];
+
+    public async Task<PartReport> RunAsync()
+    {
+        var disturbances = DisturbanceList.Matching(only);
+        foreach (var create in disturbances.Where(static create => create().Obstacle is null))
+        {
+            foreach (var kind in plan.Alternate(3))
+                _results.Add((kind.Name, create().Name, await new BystanderRound(kind, plan.Data, stop).ObserveAsync(create)));
+        }
+
+        var methods = disturbances.Select(static create => create()).Select(static one =>
+            $"- **{one.Name}:** {(one.Obstacle is { } obstacle ? $"Not run, because {obstacle}." : one.Description)}");
+        var failures =
+            from result in _results
+            where result.Seen.Failure is not null
+            group result.Seen.Failure by (result.Server, result.Disturbance) into rounds
+            select $"**{rounds.Key.Server} fails in {rounds.Key.Disturbance}** in {rounds.Count()} rounds: {rounds.First()}.\n";
+        var text = $"""
+            {ListMedians()}
+
+            {ListConsequences()}
+
+            Cells list {string.Join('/', plan.Servers.Select(static kind => kind.Name))}. The counts are those of the worst round.
+            {string.Concat(failures)}
+            {string.Join('\n', methods)}
+            """;
+        var targets = PutTargets.Select(target => TargetRow.AtMost(
+            target.Ms, $"put beside {target.Disturbance}",
+            Of(ServerKind.Raft, target.Disturbance, static seen => seen.MedianMs(Phase.During, Activity.Put)), "ms"));
+        return new([.. targets], text, HasFailures: false) { Details = $"{ListDetails()}\n\n" };
+    }
+
+    private static string NameOf(Enum value) => value.ToString().ToLowerInvariant();
+
+    private string ListMedians() => Markdown.Table(
+        ["median (ms)", .. BystanderProcess.Activities.Select(static activity => NameOf(activity))],
+        [ListMedians("undisturbed", null, Phase.Before), .. Names.Select(name => ListMedians(name, name, Phase.During))]);
+
+    private string[] ListMedians(string title, string? disturbance, Phase phase) =>
+        [title, .. BystanderProcess.Activities.Select(activity => Medians(disturbance, seen => seen.MedianMs(phase, activity)))];
+
+    private string ListConsequences() => Markdown.Table(
+        ["", "longest (ms)", "failed", "refused", "put after", "prefix after", "duration (s)", "requests", "CPU (s)", "read (MB)"],
+        Names.Select(name => (string[])
+        [
+            name, Medians(name, static seen => seen.LongestMs(Phase.During)), Counts(name, Outcome.Failed), Counts(name, Outcome.Refused),
+            Medians(name, static seen => seen.MedianMs(Phase.After, Activity.Put)),
+            Medians(name, static seen => seen.MedianMs(Phase.After, Activity.Prefix)), Medians(name, static seen => seen.Seconds),
+            Medians(name, static seen => seen.Requests), Medians(name, static seen => seen.Work.Cpu.TotalSeconds),
+            Medians(name, static seen => seen.Work.ReadMB),
+        ]));
+
+    private string ListDetails() => Markdown.Table(
+        ["median (ms)", .. Enum.GetValues<Activity>().Select(static activity => NameOf(activity)), "longest", "not served"],
+        from name in Names
+        from phase in Enum.GetValues<Phase>()
+        select (string[])
+        [
+            .. ListMedians($"{name}, {NameOf(phase)}", name, phase), Medians(name, seen => seen.MedianMs(phase, Activity.Prefix)),
+            Medians(name, seen => seen.LongestMs(phase)),
+            Medians(name, seen => seen.Count(Outcome.Failed, phase) + seen.Count(Outcome.Refused, phase)),
+        ]);
+
+    private string Medians(string? disturbance, Func<Observation, double> read) =>
+        string.Join('/', plan.Servers.Select(kind => Of(kind.Name, disturbance, read).FormatMedian()));
+
+    private string Counts(string disturbance, Outcome outcome) => string.Join('/', plan.Servers.Select(kind =>
+        Of(kind.Name, disturbance, seen => seen.Count(outcome, Enum.GetValues<Phase>())).Highest.FormatMedian()));
+
+    /// <param name="disturbance">A name, or null for the rounds of all disturbances.</param>
+    private Series Of(string server, string? disturbance, Func<Observation, double> read) => new(
+        from result in _results
+        where result.Server == server && result.Disturbance == (disturbance ?? result.Disturbance)
+        let value = read(result.Seen)
+        where !double.IsNaN(value)
+        select value);
+}
