@@ -11,8 +11,13 @@ namespace Raft.Server.Dispatch;
 
 /// <summary>
 /// Serves the common form of a unary call: a single uncompressed message that has been fully received. All other requests pass through to
-/// gRPC for ASP.NET Core, which responds in the same way at a higher cost (see <c>docs/decisions/README.md</c>).
+/// gRPC for ASP.NET Core, which responds in the same way at a higher cost. A test compares the responses of both paths.
 /// </summary>
+/// <remarks>
+/// The library's work per call costs about as much as reading a key. This path starts a timer only if the call waits. With 1,000 clients,
+/// a serializable read with a deadline therefore needs a quarter less CPU time. Interceptors and response compression do not apply, and a
+/// deadline is reported only when the handler returns or waits.
+/// </remarks>
 /// <param name="handler">
 /// Implements the method, and returns a message or a <see cref="ResponseInParts"/>. It may fail only with an <see cref="RpcException"/>.
 /// </param>
