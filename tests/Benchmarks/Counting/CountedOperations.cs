@@ -16,7 +16,7 @@ internal sealed record CountedOperation(
 /// <summary>Each of these operations runs on a new member that has <see cref="Keys"/> keys.</summary>
 internal static class CountedOperations
 {
-    public const int Keys = 5_000, ValueBytes = 1024;
+    public const int Keys = 3_000, ValueBytes = 1024;
     public const string Prefix = "counted/";
 
     private const double Usual = 0.04, SingleClient = 0.10, Events = 0.20;
@@ -27,10 +27,10 @@ internal static class CountedOperations
         Repeat("put, 1 client", 1_000, clients: 1, PutAsync),
         Repeat($"put, {Clients} clients", 5_000, Clients, PutAsync),
         Repeat("get, 1 client", 1_000, clients: 1, GetAsync),
-        Repeat($"get, {Clients} clients", 5_000, Clients, GetAsync),
+        Repeat($"get, {Clients} clients", 20_000, Clients, GetAsync),
         Repeat("transaction: compare, put", 1_000, clients: 1, CompareAndPutAsync),
         new("key in a transaction of 100 puts", Keys, Usual, PutInTransactionsAsync),
-        Repeat($"list of {ListKeys:N0} keys", 100, clients: 1, ListAsync),
+        Repeat($"list of {ListKeys:N0} keys", 300, clients: 1, ListAsync),
         new($"event for one of {Streams} streams", Streams * Changes, Events, WatchAsync),
         new("key that is deleted and compacted", Keys, Usual, DeleteAndCompactAsync),
     ];
