@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Says what is worse in the working tree than in the last release, for the bystander and in short workloads. Exits with 1 if anything is.
+# Compares the working tree with the last release, for the bystander and in short workloads. Exits with 1 if a figure is worse.
 # Run it alone on the machine. Without regressions, it takes at most 20 minutes after the builds.
 #   compare.sh [--only NAME,...] [--rounds N]   selects disturbances and workloads, or demands more rounds of a suspect
 #   BASE        the commit to compare with (default: the last release)

@@ -9,7 +9,7 @@
 #   run.sh --part store        compares this server and etcd with large values, in about 12 minutes; another name is tool
 #   run.sh --part lists        compares lists of 40,000 pods, in about 5 minutes
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
-#   run.sh --part bystander    measures a quiet client beside ten disturbances, in about 25 minutes; --only fleet,leader selects some
+#   run.sh --part bystander    measures a quiet client during ten disturbances, in about 25 minutes; --only fleet,leader selects some
 #   run.sh --part tenants      runs only the disturbances of a busy user: list, compare and put
 #   run.sh --part counts       checks the work per operation against counts.md; --update rewrites that table
 #   run.sh --part control-plane  compares stores of 3 and 10 GB under 250 puts of 11 KB per second; this takes about an hour

@@ -28,7 +28,7 @@ internal sealed class BystanderProcess : IAsyncDisposable
 
     public static async Task<int> ServeAsync(string url)
     {
-        var client = new QuietClient(url, (await User.Quiet.LogInAsync(url, CancellationToken.None)).Channel);
+        var client = new BystanderClient(url, (await User.Quiet.LogInAsync(url, CancellationToken.None)).Channel);
         await Task.WhenAny(Activities.Select(activity =>
             client.RepeatAsync(activity, static sample => Console.WriteLine(JsonSerializer.Serialize(sample)), CancellationToken.None)))
             .Unwrap();
@@ -36,7 +36,8 @@ internal sealed class BystanderProcess : IAsyncDisposable
     }
 
     /// <summary>Waits until each activity has been served in an attempt that starts from now on.</summary>
-    public Task WaitUntilServedAsync(CancellationToken end) => WaitForEachActivityAsync(static one => one.Outcome == Outcome.Served, end);
+    public Task WaitUntilServedAsync(CancellationToken end) =>
+        WaitForEachActivityAsync(static one => one.Outcome == CallOutcome.Served, end);
 
     /// <summary>Waits until all attempts that have started so far have been recorded.</summary>
     public Task WaitForRunningCallsAsync(CancellationToken end) => WaitForEachActivityAsync(static _ => true, end);
@@ -50,7 +51,7 @@ internal sealed class BystanderProcess : IAsyncDisposable
         {
             if (_process.HasExited)
                 throw new InvalidOperationException($"the bystander has exited:\n{_process.RecentOutput}");
-            await Task.Delay(QuietClient.Pause, end);
+            await Task.Delay(BystanderClient.Pause, end);
         }
     }
 

@@ -17,13 +17,13 @@ internal sealed class BystanderRound(ServerKind kind, DirectoryInfo data, Cancel
 
     private static readonly TimeSpan RoundTimeout = TimeSpan.FromMinutes(6);
 
-    public async Task<Observation> ObserveAsync(Func<Disturbance> create)
+    public async Task<BystanderResult> ObserveAsync(Func<Disturbance> create)
     {
         await using var cluster = new MeasuredCluster(kind, data);
         await using var disturbance = create();
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         end.CancelAfter(RoundTimeout);
-        Observation observation;
+        BystanderResult observation;
         try
         {
             await disturbance.StartAsync(cluster);
@@ -49,7 +49,7 @@ internal sealed class BystanderRound(ServerKind kind, DirectoryInfo data, Cancel
     private bool IsFailure(Exception error) =>
         !stop.IsCancellationRequested && error is RpcException or OperationCanceledException or IOException or TimeoutException;
 
-    private async Task<Observation> ObserveAsync(Scene scene, Disturbance disturbance, CancellationToken end)
+    private async Task<BystanderResult> ObserveAsync(Scene scene, Disturbance disturbance, CancellationToken end)
     {
         using var reader = (await User.Quiet.LogInAsync(scene.Member.ClientUrl, end)).Channel;
         await using var bystander = new BystanderProcess(scene.Member.ClientUrl);
@@ -59,7 +59,7 @@ internal sealed class BystanderRound(ServerKind kind, DirectoryInfo data, Cancel
 
         using var recovery = CancellationTokenSource.CreateLinkedTokenSource(end);
         recovery.CancelAfter(RecoveryTimeout);
-        var (disturbed, getWork, requests) = (Stopwatch.GetTimestamp(), Work.Start(scene.Cluster), 0L);
+        var (disturbed, getWork, requests) = (Stopwatch.GetTimestamp(), MemberWork.Start(scene.Cluster), 0L);
         var failure = await TryAsync("disturbing clients", async () =>
             requests = await disturbance.RunAsync(scene, recovery.Token).WaitAsync(recovery.Token));
         var (seconds, work) = (Stopwatch.GetElapsedTime(disturbed).TotalSeconds, getWork());
@@ -70,7 +70,7 @@ internal sealed class BystanderRound(ServerKind kind, DirectoryInfo data, Cancel
         var finished = Stopwatch.GetTimestamp();
         await bystander.WaitForRunningCallsAsync(end);
         var samples = bystander.Samples.Where(sample => sample.Started > calm && sample.Started < finished).ToList()
-            .Concat(await new QuietClient(scene.Member.ClientUrl, reader).ReadPrefixAsync())
+            .Concat(await new BystanderClient(scene.Member.ClientUrl, reader).ReadPrefixAsync())
             .ToLookup(sample => sample.Ended < disturbed ? Phase.Before : sample.Started < recovered ? Phase.During : Phase.After);
         return new(samples, seconds, requests, work, failure);
 

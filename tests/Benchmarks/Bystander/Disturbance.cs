@@ -4,13 +4,13 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Bystander;
 
-/// <summary>Something that happens to a cluster beside the bystander. An object serves one round.</summary>
+/// <summary>Something that happens to a cluster while the bystander works. An object serves one round.</summary>
 internal abstract class Disturbance : IAsyncDisposable
 {
     /// <summary>The name in <c>--only</c> and in the report's tables.</summary>
     public abstract string Name { get; }
 
-    /// <summary>What happens, as a sentence for the report.</summary>
+    /// <summary>A sentence for the report.</summary>
     public abstract string Description { get; }
 
     /// <summary>Why this machine cannot run the disturbance, or null.</summary>
@@ -22,7 +22,7 @@ internal abstract class Disturbance : IAsyncDisposable
     /// <summary>Starts the members.</summary>
     public virtual Task StartAsync(MeasuredCluster cluster) => cluster.StartAsync();
 
-    /// <summary>Does what is not part of the measurement, before the bystander starts.</summary>
+    /// <summary>Creates data and connections, which is not measured, before the bystander starts.</summary>
     public virtual Task PrepareAsync(Scene scene, CancellationToken end) => Task.CompletedTask;
 
     /// <summary>Ends when the disturbing clients have been served. Returns their requests, or 1 for a task of a fixed size.</summary>

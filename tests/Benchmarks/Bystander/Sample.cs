@@ -20,7 +20,7 @@ internal enum Activity
     Prefix,
 }
 
-internal enum Outcome
+internal enum CallOutcome
 {
     Served,
 
@@ -32,14 +32,14 @@ internal enum Outcome
 }
 
 /// <summary>One attempt of the bystander. Its times are those of <see cref="Stopwatch"/>, which all processes share.</summary>
-internal sealed record Sample(Activity Activity, long Started, long Ended, Outcome Outcome)
+internal sealed record Sample(Activity Activity, long Started, long Ended, CallOutcome Outcome)
 {
     public double Milliseconds => Stopwatch.GetElapsedTime(Started, Ended).TotalMilliseconds;
 
-    public static Outcome Classify(Exception? error) => error switch
+    public static CallOutcome Classify(Exception? error) => error switch
     {
-        null => Outcome.Served,
-        RpcException { StatusCode: StatusCode.ResourceExhausted } => Outcome.Refused,
-        _ => Outcome.Failed,
+        null => CallOutcome.Served,
+        RpcException { StatusCode: StatusCode.ResourceExhausted } => CallOutcome.Refused,
+        _ => CallOutcome.Failed,
     };
 }

@@ -25,7 +25,7 @@ internal sealed record Scene(
         var member = usesFollower ? cluster.Members.First(other => other != leader) : leader;
         using (var anonymous = new StoreClient(member, end))
         {
-            await anonymous.PutAsync(QuietClient.ListedPrefix, 5 * QuietClient.PageKeys, QuietClient.ValueBytes);
+            await anonymous.PutAsync(BystanderClient.ListedPrefix, 5 * BystanderClient.PageKeys, BystanderClient.ValueBytes);
             await EnableAuthenticationAsync(new(anonymous.Channel), end);
         }
 

@@ -152,7 +152,7 @@ internal sealed class ControlPlaneRound(
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(Limit);
         load.Puts.Take();
-        var (started, getWork) = (Stopwatch.GetTimestamp(), Work.Start(cluster));
+        var (started, getWork) = (Stopwatch.GetTimestamp(), MemberWork.Start(cluster));
         try
         {
             await WatchMemoryAsync(run(limit.Token));

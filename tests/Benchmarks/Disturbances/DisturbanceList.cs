@@ -12,7 +12,7 @@ internal static class DisturbanceList
         static () => new ChangingFleet(), static () => new VanishingFleet(), static () => new LoginWave(),
         static () => new LargeDelete(), static () => new FullVolume(),
         static () => new LargeLists(), static () => new LargePuts(), static () => new ExpensiveTransactions(),
-        static () => new KilledLeader(), static () => new CatchingUp(),
+        static () => new KilledLeader(), static () => new ReturningFollower(),
     ];
 
     public static IEnumerable<string> Names => All.Select(static create => create().Name);

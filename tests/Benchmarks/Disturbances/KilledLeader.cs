@@ -16,7 +16,7 @@ internal sealed class KilledLeader : Disturbance
     {
         await scene.Leader.Process!.KillAsync();
         await Scene.RetryAsync(() => scene.Busy.PutAsync(Scene.DisturbedPrefix, keys: 1, valueBytes: 1), end);
-        await CatchingUp.RestartAsync(scene, scene.Leader, end);
+        await ReturningFollower.RestartAsync(scene, scene.Leader, end);
         return 1;
     }
 }

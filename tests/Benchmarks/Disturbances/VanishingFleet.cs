@@ -5,7 +5,7 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Disturbances;
 
-/// <summary>A failover of a NAT gateway. The member has room for the fleet, but not for its old connections as well.</summary>
+/// <summary>A failover of a NAT gateway. The member has capacity for the fleet, but not for its old connections as well.</summary>
 internal sealed class VanishingFleet : Disturbance
 {
     private const int Agents = 1_200, MemoryMiB = 256;

@@ -7,14 +7,14 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Parts;
 
-/// <summary>Measures a quiet client beside each disturbance.</summary>
+/// <summary>Measures a quiet client during each disturbance.</summary>
 /// <param name="only">The disturbances to run, or null for all.</param>
 internal sealed class BystanderPart(BenchmarkPlan plan, string[]? only, CancellationToken stop)
 {
-    /// <summary>The targets for the median put, in milliseconds, beside a busy tenant.</summary>
+    /// <summary>The targets for the median put, in milliseconds, next to a busy tenant.</summary>
     private static readonly (string Disturbance, double Ms)[] PutTargets = [("list", 5), ("compare", 50), ("put", 40)];
 
-    private readonly List<(string Server, string Disturbance, Observation Seen)> _results = [];
+    private readonly List<(string Server, string Disturbance, BystanderResult Seen)> _results = [];
 
     private List<string> Names => [.. _results.Select(static result => result.Disturbance).Distinct()];
 
@@ -44,7 +44,7 @@ internal sealed class BystanderPart(BenchmarkPlan plan, string[]? only, Cancella
             {string.Join('\n', methods)}
             """;
         var targets = PutTargets.Select(target => TargetRow.AtMost(
-            target.Ms, $"put beside {target.Disturbance}",
+            target.Ms, $"put during {target.Disturbance}",
             Of(ServerKind.Raft, target.Disturbance, static seen => seen.MedianMs(Phase.During, Activity.Put)), "ms"));
         return new([.. targets], text, HasFailures: false) { Details = $"{ListDetails()}\n\n" };
     }
@@ -62,7 +62,8 @@ internal sealed class BystanderPart(BenchmarkPlan plan, string[]? only, Cancella
         ["", "longest (ms)", "failed", "refused", "put after", "prefix after", "duration (s)", "requests", "CPU (s)", "read (MB)"],
         Names.Select(name => (string[])
         [
-            name, Medians(name, static seen => seen.LongestMs(Phase.During)), Counts(name, Outcome.Failed), Counts(name, Outcome.Refused),
+            name, Medians(name, static seen => seen.LongestMs(Phase.During)),
+            Counts(name, CallOutcome.Failed), Counts(name, CallOutcome.Refused),
             Medians(name, static seen => seen.MedianMs(Phase.After, Activity.Put)),
             Medians(name, static seen => seen.MedianMs(Phase.After, Activity.Prefix)), Medians(name, static seen => seen.Seconds),
             Medians(name, static seen => seen.Requests), Medians(name, static seen => seen.Work.Cpu.TotalSeconds),
@@ -77,17 +78,17 @@ internal sealed class BystanderPart(BenchmarkPlan plan, string[]? only, Cancella
         [
             .. ListMedians($"{name}, {NameOf(phase)}", name, phase), Medians(name, seen => seen.MedianMs(phase, Activity.Prefix)),
             Medians(name, seen => seen.LongestMs(phase)),
-            Medians(name, seen => seen.Count(Outcome.Failed, phase) + seen.Count(Outcome.Refused, phase)),
+            Medians(name, seen => seen.Count(CallOutcome.Failed, phase) + seen.Count(CallOutcome.Refused, phase)),
         ]);
 
-    private string Medians(string? disturbance, Func<Observation, double> read) =>
+    private string Medians(string? disturbance, Func<BystanderResult, double> read) =>
         string.Join('/', plan.Servers.Select(kind => Of(kind.Name, disturbance, read).FormatMedian()));
 
-    private string Counts(string disturbance, Outcome outcome) => string.Join('/', plan.Servers.Select(kind =>
+    private string Counts(string disturbance, CallOutcome outcome) => string.Join('/', plan.Servers.Select(kind =>
         Of(kind.Name, disturbance, seen => seen.Count(outcome, Enum.GetValues<Phase>())).Highest.FormatMedian()));
 
     /// <param name="disturbance">A name, or null for the rounds of all disturbances.</param>
-    private Series Of(string server, string? disturbance, Func<Observation, double> read) => new(
+    private Series Of(string server, string? disturbance, Func<BystanderResult, double> read) => new(
         from result in _results
         where result.Server == server && result.Disturbance == (disturbance ?? result.Disturbance)
         let value = read(result.Seen)

@@ -9,7 +9,7 @@ using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Parts;
 
-/// <summary>Says what is worse in this server than in the baseline, for the bystander and in short workloads.</summary>
+/// <summary>Reports the figures that are worse than those of the baseline, for the bystander and in short workloads.</summary>
 /// <param name="only">The disturbances and workloads to run, or null for all.</param>
 internal sealed class ComparePart(BenchmarkPlan plan, string[]? only, CancellationToken stop)
 {
@@ -29,7 +29,7 @@ internal sealed class ComparePart(BenchmarkPlan plan, string[]? only, Cancellati
                 continue;
             }
 
-            regressions.AddRange(await Comparison.FindRegressionsAsync(Rounds, async (build, suspects) =>
+            regressions.AddRange(await RegressionSearch.FindRegressionsAsync(Rounds, async (build, suspects) =>
             {
                 var observation = await new BystanderRound(Announce(build, suspects), plan.Data, stop).ObserveAsync(create);
                 if (observation.Failure is not null && build == Contender.Release)
@@ -39,7 +39,7 @@ internal sealed class ComparePart(BenchmarkPlan plan, string[]? only, Cancellati
         }
 
         if (plan.Loads.Count > 0)
-            regressions.AddRange(await Comparison.FindRegressionsAsync(Rounds, MeasureLoadsAsync));
+            regressions.AddRange(await RegressionSearch.FindRegressionsAsync(Rounds, MeasureLoadsAsync));
 
         Console.WriteLine(regressions is [] ? "Nothing is worse than in the release." : Markdown.Table(
             [$"worse in all {Rounds} rounds", "release", "candidate"],
@@ -50,15 +50,15 @@ internal sealed class ComparePart(BenchmarkPlan plan, string[]? only, Cancellati
         static string Format(IEnumerable<double> rounds) => string.Join("; ", rounds.Select(static value => Figure.Format(value)));
     }
 
-    private static IEnumerable<Cell> ListCells(Observation seen) =>
+    private static IEnumerable<Cell> ListCells(BystanderResult seen) =>
     [
         Cell.OfFailures("clients that do not recover", seen.Failure is null ? 0 : 1),
         Cell.OfMedianDelay("time until the disturbing clients are served", 1000 * seen.Seconds),
         Cell.OfCost("CPU time per request or task (ms)", seen.Work.Cpu.TotalMilliseconds / seen.Requests),
         .. Enum.GetValues<Phase>().SelectMany(phase => (Cell[])
         [
-            Cell.OfFailures($"failed calls {phase}".ToLowerInvariant(), seen.Count(Outcome.Failed, phase)),
-            Cell.OfFailures($"refused calls {phase}".ToLowerInvariant(), seen.Count(Outcome.Refused, phase)),
+            Cell.OfFailures($"failed calls {phase}".ToLowerInvariant(), seen.Count(CallOutcome.Failed, phase)),
+            Cell.OfFailures($"refused calls {phase}".ToLowerInvariant(), seen.Count(CallOutcome.Refused, phase)),
             Cell.OfLongestDelay($"longest call {phase}".ToLowerInvariant(), seen.LongestMs(phase)),
             .. Enum.GetValues<Activity>().Select(activity =>
                 Cell.OfMedianDelay($"median {activity} {phase}".ToLowerInvariant(), seen.MedianMs(phase, activity))),

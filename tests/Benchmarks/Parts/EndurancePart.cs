@@ -125,7 +125,7 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
 
     private async Task TimeAsync(MeasuredCluster cluster, string step, Func<Task> run)
     {
-        var (started, getWork) = (Stopwatch.GetTimestamp(), Work.Start(cluster));
+        var (started, getWork) = (Stopwatch.GetTimestamp(), MemberWork.Start(cluster));
         await run().WaitAsync(StepTimeout, stop);
         Add(step, $"{Figure.Format(Stopwatch.GetElapsedTime(started).TotalSeconds)} s", getWork());
     }
@@ -136,7 +136,7 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
         Add(step, $"{faults}");
     }
 
-    private void Add(string step, FormattableString result, Work? work = null)
+    private void Add(string step, FormattableString result, MemberWork? work = null)
     {
         _rows.Add(
             [step, result.ToString(CultureInfo.InvariantCulture), Figure.Format(work?.Cpu.TotalSeconds), Figure.Format(work?.ReadMB)]);

@@ -121,7 +121,7 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
         var interval = TimeSpan.FromSeconds(1);
         for (var waited = Stopwatch.StartNew(); waited.Elapsed < StepTimeout;)
         {
-            var getWork = Work.Start(this);
+            var getWork = MemberWork.Start(this);
             await Task.Delay(interval, stop);
             if (getWork().Cpu <= interval / 10)
                 return;

@@ -41,7 +41,7 @@ internal sealed record ServerKind(ServerProgram Program, bool IsDurable)
 
     public bool IsEtcd => Name is Etcd or NewerEtcd;
 
-    /// <summary>What <see cref="ForLargeStore"/> means on this machine, as a sentence for the report.</summary>
+    /// <summary>The effect of <see cref="ForLargeStore"/> on this machine, as a sentence for the report.</summary>
     public static string LargeStoreMemory => MemoryGroup.IsAvailable()
         ? "A control group limits each member of this server to 1 GiB, including its page cache."
         : "This server has `--memory-limit=1GiB`. **Nothing enforces that here,** so its page cache can use the whole machine.";

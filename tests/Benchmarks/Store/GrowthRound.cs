@@ -159,10 +159,10 @@ internal sealed class GrowthRound(
 
     private async Task MeasureOnceAsync(string title, Func<Task> run)
     {
-        var work = default(Work);
+        var work = default(MemberWork);
         await MeasureAsync(title, 1, async _ =>
         {
-            var getWork = Work.Start(cluster);
+            var getWork = MemberWork.Start(cluster);
             await run();
             work = getWork();
         });

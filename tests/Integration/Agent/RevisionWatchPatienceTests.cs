@@ -14,7 +14,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Agent.Tests;
 
-/// <summary>Tests when a watch gives up on its member, with simulated time and a member that sends only what the test tells it.</summary>
+/// <summary>Tests when a watch gives up on its member, with simulated time and a member whose responses the test writes.</summary>
 [Trait("Starts", "nothing")]
 public sealed class RevisionWatchPatienceTests : IAsyncLifetime
 {

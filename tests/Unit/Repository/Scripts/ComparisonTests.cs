@@ -48,7 +48,7 @@ public sealed class ComparisonTests
     [InlineData(1, 9, false)]
     public async Task A_failure_is_new_if_the_release_has_none(int release, int candidate, bool isReported)
     {
-        var regressions = await Comparison.FindRegressionsAsync(3, (build, _) =>
+        var regressions = await RegressionSearch.FindRegressionsAsync(3, (build, _) =>
             Task.FromResult<IEnumerable<Cell>>([Cell.OfFailures("failed calls", build == Contender.Release ? release : candidate)]));
 
         Assert.Equal(isReported, regressions.Count > 0);
@@ -56,7 +56,7 @@ public sealed class ComparisonTests
 
     /// <summary>Each array has the delays of one round.</summary>
     private Task<IReadOnlyList<Regression>> CompareAsync(double[][] release, double[][] candidate) =>
-        Comparison.FindRegressionsAsync(3, (build, _) =>
+        RegressionSearch.FindRegressionsAsync(3, (build, _) =>
         {
             var delays = (build == Contender.Release ? release : candidate)[_order.Count / 2];
             _order.Add(build);

@@ -3,15 +3,15 @@
 namespace Raft.Benchmarks.Servers;
 
 /// <summary>The CPU time and the disk reads of all members during an operation.</summary>
-internal readonly record struct Work(TimeSpan Cpu, long ReadBytes)
+internal readonly record struct MemberWork(TimeSpan Cpu, long ReadBytes)
 {
     public long ReadMB => ReadBytes / 1_000_000;
 
     /// <summary>Returns a function that gives the work since this call. It omits the members that have stopped meanwhile.</summary>
-    public static Func<Work> Start(MeasuredCluster cluster)
+    public static Func<MemberWork> Start(MeasuredCluster cluster)
     {
         var before = ReadUsages().ToDictionary();
-        return () => ReadUsages().Aggregate(default(Work), (sum, now) => new(
+        return () => ReadUsages().Aggregate(default(MemberWork), (sum, now) => new(
             sum.Cpu + now.Usage.Cpu - before.GetValueOrDefault(now.Process).Cpu,
             sum.ReadBytes + now.Usage.ReadBytes - before.GetValueOrDefault(now.Process).ReadBytes));
 

@@ -11,7 +11,7 @@ internal enum Contender
 /// <summary>A cell that was worse in every round, with its values in those rounds.</summary>
 internal sealed record Regression(string Name, IReadOnlyList<double> Release, IReadOnlyList<double> Candidate);
 
-internal static class Comparison
+internal static class RegressionSearch
 {
     /// <summary>Measures both builds in alternating order. Another round follows only while a cell has been worse in all so far.</summary>
     /// <param name="measure">Runs one round. Its second argument names the suspects, or is null in the first round.</param>

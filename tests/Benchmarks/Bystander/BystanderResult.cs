@@ -17,11 +17,11 @@ internal enum Phase
 /// <summary>The results of one disturbance on one cluster.</summary>
 /// <param name="Seconds">The time until the disturbing clients have been served, or until they have given up.</param>
 /// <param name="Requests">The completed requests of the disturbing clients, or 1 for a task of a fixed size.</param>
-/// <param name="Work">What all members have used during that time.</param>
+/// <param name="Work">The resources that all members have used during that time.</param>
 /// <param name="Failure">Why the disturbing clients or the bystander did not recover, or null.</param>
-internal sealed record Observation(ILookup<Phase, Sample> Samples, double Seconds, long Requests, Work Work, string? Failure)
+internal sealed record BystanderResult(ILookup<Phase, Sample> Samples, double Seconds, long Requests, MemberWork Work, string? Failure)
 {
-    public int Count(Outcome outcome, params Phase[] phases) =>
+    public int Count(CallOutcome outcome, params Phase[] phases) =>
         phases.Sum(phase => Samples[phase].Count(sample => sample.Outcome == outcome));
 
     /// <summary>Includes the attempts that were not served, because the client has waited for them too.</summary>
@@ -29,7 +29,7 @@ internal sealed record Observation(ILookup<Phase, Sample> Samples, double Second
         new Reports.Series(Samples[phase].Where(one => one.Activity == activity).Select(static one => one.Milliseconds)).Median
         ?? double.NaN;
 
-    /// <summary>Omits new connections, because a login always takes long enough to hide a short stall.</summary>
+    /// <summary>Omits new connections, because the time of a login would hide a short stall.</summary>
     public double LongestMs(Phase phase) => Samples[phase].Where(static one => one.Activity != Activity.Connection)
         .Select(static one => one.Milliseconds).DefaultIfEmpty(double.NaN).Max();
 }

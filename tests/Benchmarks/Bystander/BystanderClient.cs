@@ -11,7 +11,7 @@ using Lock = Raft.Protocol.Etcd.Locks.Lock;
 namespace Raft.Benchmarks.Bystander;
 
 /// <summary>The bystander: a client that repeats ordinary things at a low rate. Its activities share one connection.</summary>
-internal sealed class QuietClient(string url, GrpcChannel channel)
+internal sealed class BystanderClient(string url, GrpcChannel channel)
 {
     public const int PageKeys = 100, ValueBytes = 256;
 
@@ -46,7 +46,7 @@ internal sealed class QuietClient(string url, GrpcChannel channel)
         }
     }
 
-    /// <summary>Repeats an activity, and completes the last attempt. After a failure, its streams and locks start anew.</summary>
+    /// <summary>Repeats an activity, and completes the last attempt. After a failure, its streams and locks start again.</summary>
     public async Task RepeatAsync(Activity activity, Action<Sample> record, CancellationToken end)
     {
         var pause = activity switch { Activity.Connection => ConnectionPause, Activity.Prefix => TimeSpan.Zero, _ => Pause };
@@ -54,16 +54,18 @@ internal sealed class QuietClient(string url, GrpcChannel channel)
         {
             using var attempt = new CancellationTokenSource();
             Func<Task>? step = null;
-            for (var outcome = Outcome.Served; outcome == Outcome.Served && !end.IsCancellationRequested;)
+            for (var outcome = CallOutcome.Served; outcome == CallOutcome.Served && !end.IsCancellationRequested;)
             {
                 attempt.CancelAfter(CallTimeout);
                 var started = Stopwatch.GetTimestamp();
                 var running = RunAsync();
                 await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                outcome = running.IsCanceled ? Outcome.Failed : Sample.Classify(running.Exception?.InnerException);
+                outcome = running.IsCanceled ? CallOutcome.Failed : Sample.Classify(running.Exception?.InnerException);
                 attempt.CancelAfter(Timeout.InfiniteTimeSpan);
                 record(new(activity, started, Stopwatch.GetTimestamp(), outcome));
-                await Task.Delay(pause, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+                // With a fixed pause, the calls would keep step with a periodic disturbance, and always meet or always miss it.
+                await Task.Delay(pause * 2 * Random.Shared.NextDouble(), end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
             await attempt.CancelAsync();

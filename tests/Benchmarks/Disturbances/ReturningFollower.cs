@@ -7,7 +7,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Benchmarks.Disturbances;
 
-internal sealed class CatchingUp : Disturbance
+internal sealed class ReturningFollower : Disturbance
 {
     private const int Keys = 100_000, ValueKiB = 1;
 
