@@ -16,7 +16,10 @@ internal sealed record CountedOperation(
 /// <summary>Each of these operations runs on a new member that has <see cref="Keys"/> keys.</summary>
 internal static class CountedOperations
 {
-    public const int Keys = 3_000, ValueBytes = 1024;
+    /// <summary>With this number, the member prepares no log segment during a count. The zeros would hide other written bytes.</summary>
+    public const int Keys = 3_700;
+
+    public const int ValueBytes = 1024;
     public const string Prefix = "counted/";
 
     private const double Usual = 0.04, SingleClient = 0.10, Events = 0.20;
