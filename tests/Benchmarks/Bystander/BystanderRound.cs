@@ -37,7 +37,10 @@ internal sealed class BystanderRound(ServerKind kind, DirectoryInfo data, Cancel
             observation = new(Array.Empty<Sample>().ToLookup(static _ => Phase.Before), double.NaN, 0, default, Describe(error, cluster));
         }
 
-        Console.Error.WriteLine($"{kind.Name,-10} {disturbance.Name,-12} {observation.Seconds,5:0.0} s  {observation.Failure}");
+        var (put, own) = (observation.MedianMs(Phase.During, Activity.Put), observation.MedianMs(Phase.During, Activity.Event));
+        Console.Error.WriteLine(
+            $"{kind.Name,-10} {disturbance.Name,-12} {observation.Seconds,5:0.0} s"
+            + $"   put {put:0.0} event {own:0.0} ms  {observation.Failure}");
         return observation;
     }
 
