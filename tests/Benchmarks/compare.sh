@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Compares the working tree with the last release, for the bystander and in short workloads. Exits with 1 if a figure is worse.
-# Run it alone on the machine. Without regressions, it takes at most 20 minutes after the builds.
+# Run it alone on the machine.
 #   compare.sh [--only NAME,...] [--rounds N]   selects disturbances and workloads, or demands more rounds of a suspect
 #   BASE        the commit to compare with (default: the last release)
 #   CANDIDATE   a commit to judge instead of the working tree

@@ -8,7 +8,7 @@ using static Raft.Benchmarks.Store.StoreClient;
 namespace Raft.Benchmarks.Counting;
 
 /// <summary>A fixed amount of work, whose counts are divided by the number of its operations.</summary>
-/// <param name="AllocationMargin">How much more than the table's value may be allocated. It exceeds the spread on a busy machine.</param>
+/// <param name="AllocationMargin">How much more than the table's value may be allocated.</param>
 /// <param name="IsConcurrent">Whether writes share syncs and log records, whose counts then depend on timing.</param>
 internal sealed record CountedOperation(
     string Name, int Operations, double AllocationMargin, Func<StoreClient, Task> RunAsync, bool IsConcurrent = false);
