@@ -27,7 +27,7 @@ internal sealed class AgentWriter(IKubernetesClient kubernetes)
         }
     }
 
-    /// <summary>Creates or updates a Deployment.</summary>
+    /// <summary>Creates or updates a Deployment. One whose pod Kubernetes has rejected is replaced.</summary>
     /// <exception cref="StepRejectedException">A Deployment with this name has another owner.</exception>
     public async Task ApplyAsync(V1Deployment deployment, CancellationToken cancellationToken)
     {
@@ -35,6 +35,15 @@ internal sealed class AgentWriter(IKubernetesClient kubernetes)
         var existing = await kubernetes.GetAsync<V1Deployment>(name, @namespace, cancellationToken).ConfigureAwait(false);
         if (existing is not null && existing.GetController()?.Uid != deployment.GetController().Uid && !IsRestored(existing, deployment))
             throw new StepRejectedException($"Deployment {name} already exists and has another owner");
+
+        // Kubernetes does not update the message of a rejection while one follows another, so it could describe the old template forever.
+        if (existing is not null && AgentDeploymentView.From(existing, []) is { StartProblem: not null } rejected
+            && !rejected.Matches(deployment))
+        {
+            await DeleteAsync<V1Deployment>(@namespace, name, rejected.Uid, cancellationToken).ConfigureAwait(false);
+            existing = null;
+        }
+
         var fields = KubernetesJson.Serialize(deployment with { Metadata = deployment.Metadata with { Uid = existing?.Uid() } });
         await kubernetes.PatchAsync<V1Deployment>(
             ApplyPatch.Of(fields), name, @namespace, FieldManager, force: existing is not null,

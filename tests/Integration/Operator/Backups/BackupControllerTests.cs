@@ -77,6 +77,28 @@ public sealed class BackupControllerTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_changed_archiver_does_not_keep_the_rejection_of_its_former_pod()
+    {
+        await using var running = await StartAsync();
+        await CreateStoreAsync();
+        await _space.CreateAsync(new RaftBackupSchedule
+        {
+            Metadata = { Name = "yearly" },
+            Spec = { ClusterRef = { Name = "db" }, StoreRef = { Name = LongName }, Schedule = "@yearly", Archiving = { Enabled = true } },
+        });
+        await _space.UntilAsync<V1Deployment>("the archiver exists", all => all is [_]);
+        const string Rejection =
+            """{"status": {"conditions": [{"type": "ReplicaFailure", "status": "True", "message": "must specify limits.cpu"}]}}""";
+
+        await server.Admin.AppsV1.PatchNamespacedDeploymentStatusAsync(
+            new V1Patch(Rejection, V1Patch.PatchType.MergePatch), (await _space.ListAsync<V1Deployment>())[0].Name(), _namespace);
+
+        await _space.UntilAsync<V1Deployment>("the archiver has limits", all =>
+            all is [var one] && one.Spec.Template.Spec.Containers[0].Resources.Limits is { Count: > 0 });
+        Assert.Null(Assert.Single(await _space.ListAsync<V1Deployment>()).Status.Conditions);
+    }
+
+    [Fact]
     public async Task A_schedule_backs_up_verifies_applies_retention_and_maintains_the_archiver()
     {
         await using var running = await StartAsync();
