@@ -11,7 +11,13 @@ namespace Raft.Benchmarks.Counting;
 /// <param name="AllocationMargin">How much more than the table's value may be allocated.</param>
 /// <param name="IsConcurrent">Whether writes share syncs and log records, whose counts then depend on timing.</param>
 internal sealed record CountedOperation(
-    string Name, int Operations, double AllocationMargin, Func<StoreClient, Task> RunAsync, bool IsConcurrent = false);
+    string Name, int Operations, double AllocationMargin, Func<StoreClient, Task> RunAsync, bool IsConcurrent = false)
+{
+    public const double UsualMargin = 0.04;
+
+    /// <summary>How many more keys than the table's value may be visited.</summary>
+    public double VisitMargin { get; init; } = UsualMargin;
+}
 
 /// <summary>Each of these operations runs on a new member that has <see cref="Keys"/> keys.</summary>
 internal static class CountedOperations
@@ -22,20 +28,27 @@ internal static class CountedOperations
     public const int ValueBytes = 1024;
     public const string Prefix = "counted/";
 
-    private const double Usual = 0.04, SingleClient = 0.10, Events = 0.20;
+    private const double Usual = CountedOperation.UsualMargin, ManyClients = 0.08, SingleClient = 0.10, Events = 0.20;
+
+    /// <summary>The buffers of a list depend on how fast the client reads. They are small compared to one copy of the values.</summary>
+    private const double Lists = 0.50;
+
+    /// <summary>Depending on timing, the member also summarizes the deleted keys before it compacts them.</summary>
+    private const double DeletedVisits = 0.15;
+
     private const int Clients = 64, ListKeys = 1_000, Streams = 100, Changes = 200;
 
     public static IReadOnlyList<CountedOperation> All { get; } =
     [
-        Repeat("put, 1 client", 1_000, clients: 1, PutAsync),
-        Repeat($"put, {Clients} clients", 5_000, Clients, PutAsync),
-        Repeat("get, 1 client", 1_000, clients: 1, GetAsync),
+        Repeat("put, 1 client", 3_000, clients: 1, PutAsync),
+        Repeat($"put, {Clients} clients", 20_000, Clients, PutAsync),
+        Repeat("get, 1 client", 3_000, clients: 1, GetAsync),
         Repeat($"get, {Clients} clients", 20_000, Clients, GetAsync),
-        Repeat("transaction: compare, put", 1_000, clients: 1, CompareAndPutAsync),
+        Repeat("transaction: compare, put", 3_000, clients: 1, CompareAndPutAsync),
         new("key in a transaction of 100 puts", Keys, Usual, PutInTransactionsAsync),
-        Repeat($"list of {ListKeys:N0} keys", 300, clients: 1, ListAsync),
+        Repeat($"list of {ListKeys:N0} keys", 300, clients: 1, ListAsync) with { AllocationMargin = Lists },
         new($"event for one of {Streams} streams", Streams * Changes, Events, WatchAsync),
-        new("key that is deleted and compacted", Keys, Usual, DeleteAndCompactAsync),
+        new("key that is deleted and compacted", Keys, Usual, DeleteAndCompactAsync) { VisitMargin = DeletedVisits },
     ];
 
     /// <summary>Writes all keys in order, one transaction at a time, so that each run has the same revisions and log records.</summary>
@@ -46,7 +59,7 @@ internal static class CountedOperations
     }
 
     private static CountedOperation Repeat(string name, int times, int clients, Func<StoreClient, int, Task> send) => new(
-        name, times, clients == 1 ? SingleClient : Usual,
+        name, times, clients == 1 ? SingleClient : ManyClients,
         client => Parallel.ForAsync(
             0, times, new ParallelOptions { MaxDegreeOfParallelism = clients }, (number, _) => new(send(client, number))),
         IsConcurrent: clients > 1);

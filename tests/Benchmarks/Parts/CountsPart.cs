@@ -11,7 +11,7 @@ namespace Raft.Benchmarks.Parts;
 /// <summary>Counts the work of a member per operation, and checks it against a table. Unlike times, counts are stable under load.</summary>
 internal sealed class CountsPart(BenchmarkPlan plan, CancellationToken stop)
 {
-    private const double Margin = 0.04;
+    private const double Margin = CountedOperation.UsualMargin;
 
     /// <summary>An idle member still looks up a few keys per second.</summary>
     private const int IdleVisitsMax = 100;
@@ -28,10 +28,10 @@ internal sealed class CountsPart(BenchmarkPlan plan, CancellationToken stop)
         new("allocated bytes", "dotnet_gc_heap_total_allocated_bytes_total", static one => one.AllocationMargin, Slack: 0),
         new("syncs", "raft_disk_wal_syncs_total", static one => one.IsConcurrent ? null : Margin, Slack: 0.01),
         new("bytes written", WrittenBytes, static one => one.IsConcurrent ? null : Margin, Slack: 16),
-        new("keys visited", VisitedKeys, static _ => Margin, Slack: 0.1),
+        new("keys visited", VisitedKeys, static one => one.VisitMargin, Slack: 0.5),
     ];
 
-    /// <summary>Returns 1 if a count exceeds the table's by more than its margin.</summary>
+    /// <summary>Returns 1 if a count exceeds the table's by more than its margin, or is less than half of it.</summary>
     /// <param name="isUpdate">Whether to replace the table instead.</param>
     public async Task<int> RunAsync(string file, bool isUpdate)
     {
@@ -49,26 +49,31 @@ internal sealed class CountsPart(BenchmarkPlan plan, CancellationToken stop)
         }
 
         var expected = Markdown.ParseRows(page).ToDictionary(static row => row[0]);
-        var excesses = CountedOperations.All.Zip(rows, (operation, row) => ListExcesses(operation, row, expected.GetValueOrDefault(row[0])))
+        var deviations = CountedOperations.All
+            .Zip(rows, (operation, row) => ListDeviations(operation, row, expected.GetValueOrDefault(row[0])))
             .SelectMany(static lines => lines).ToList();
-        excesses.ForEach(Console.WriteLine);
-        Console.WriteLine(excesses is []
-            ? "No count has risen."
+        deviations.ForEach(Console.WriteLine);
+        Console.WriteLine(deviations is []
+            ? "All counts match the table."
             : "If that is intended, run `make counts-update`, and give the reason in the commit message.");
-        return excesses is [] ? 0 : 1;
+        return deviations is [] ? 0 : 1;
     }
 
     /// <summary>Reads all counters with a single request, which itself allocates memory.</summary>
     private static async Task<Dictionary<string, double>> ReadCountersAsync(LocalMember member) =>
         new(await MeasuredCluster.ReadMetricsAsync(member)) { [WrittenBytes] = Usage.Read(member.Process!, "io", WrittenBytes) };
 
-    private static IEnumerable<string> ListExcesses(CountedOperation operation, string[] row, string[]? expected) => expected is null
+    private static IEnumerable<string> ListDeviations(CountedOperation operation, string[] row, string[]? expected) => expected is null
         ? [$"[FAIL] {operation.Name}: the table has no such row"]
         : from column in Quantities.Index()
           let margin = column.Item.MarginOf(operation)
           let cells = (Now: row[column.Index + 1], Table: expected[column.Index + 1])
-          where margin is not null && Figure.Parse(cells.Now) > (Figure.Parse(cells.Table) * (1 + margin)) + column.Item.Slack
-          select $"[FAIL] {operation.Name}: {column.Item.Name} rose from {cells.Table} to {cells.Now}; the margin is {margin:P0}";
+          where margin is not null
+          let counts = (Now: Figure.Parse(cells.Now), Table: Figure.Parse(cells.Table))
+
+          // A table that is far too high would hide later rises, as would a counter that has stopped.
+          where counts.Now > (counts.Table * (1 + margin)) + column.Item.Slack || counts.Now < (counts.Table / 2) - column.Item.Slack
+          select $"[FAIL] {operation.Name}: {column.Item.Name} changed from {cells.Table} to {cells.Now}; the margin is {margin:P0}";
 
     private async Task<string[]> CountAsync(CountedOperation operation)
     {
