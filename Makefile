@@ -16,7 +16,7 @@ help: ## show this list
 build: ## compile all projects; warnings are errors
 	dotnet build Raft.sln -c $(CONFIGURATION) --nologo -v minimal
 
-up: ## start Kubernetes with the operator and a sample cluster (STORE=raft: Kubernetes stores its objects in this datastore; ZONES=0: new nodes get no zone label)
+up: ## start Kubernetes with the operator and a sample cluster (STORE=raft: Kubernetes stores its objects in this datastore; ZONES=0: new nodes get no zone label; QUICK=1: does not precompile the plugin)
 	@STORE=$(STORE) operator/deploy/up.sh
 
 down: ## stop the cluster started by `make up` (WIPE=1 also deletes its data)

@@ -16,6 +16,8 @@
 #   extras     a browser, Go, Node.js, Patroni, further object stores
 #   releases   the released versions, built from the git history
 # FULL=1 runs the slowest random tests at five times their default size.
+# AFTER_SHORT=1 omits the tests that `make test` has already run in the same way.
+# BUILD_IMAGES=1 uses idle CPU time to build the images for `make up`.
 # NATIVE=1 compiles the server ahead of time, as for the image, and tests that binary. This needs gcc and adds two minutes to the build,
 # but each member starts with a fraction of the CPU time. It is the default for a run of all projects; NATIVE=0 turns it off.
 set -euo pipefail
@@ -58,9 +60,13 @@ folders_of() {
 
 sources_match() { grep -rqE --include='*.cs' --exclude-dir={bin,obj} "$2" "$1"; }
 
+# follows_short FOLDER PROJECT...: whether `make test` has already run for this folder, and it belongs to one of these projects.
+follows_short() { [ -n "${AFTER_SHORT:-}" ] && [[ " ${*:2} " == *" $(project_of "$1") "* ]]; }
+
 # has_tests FOLDER NEEDS
 has_tests() {
-  if sources_match "$(project_of "$1")" '^\[assembly: Trait\("Needs"'; then sources_match "$(project_of "$1")" "\"Needs\", \"$2\""
+  if [ "$2" = sdk ] && follows_short "$1" "${quick_projects[@]}"; then sources_match "$1" '"Starts", "processes"|"Cases", "scaled"'
+  elif sources_match "$(project_of "$1")" '^\[assembly: Trait\("Needs"'; then sources_match "$(project_of "$1")" "\"Needs\", \"$2\""
   else [ "$2" = sdk ] || sources_match "$1" "\"Needs\", \"$2\""
   fi
 }
@@ -102,6 +108,8 @@ run_folder() {
       set -- "$@" -namespace "$namespace"
     done
   fi
+  if follows_short "$folder" "${quick_projects[@]}"; then set -- "$@" -trait Starts=processes -trait Cases=scaled; fi
+  if follows_short "$folder" "${mixed_projects[@]}"; then set -- "$@" -trait- Starts=nothing; fi
   # Theory rows can have traits of their own, which the filters see only if the rows are enumerated first.
   "$project/bin/$configuration/net10.0/$(basename "$project"/*.csproj .csproj)" -noColor -noLogo -preEnumerateTheories \
     -xml "${log%.log}.xml" "$@" > "$log" 2>&1 || code=$?
@@ -140,11 +148,15 @@ run_lanes() {
   done
   # Unlike a background job, all parts of a pipeline receive Ctrl-C.
   {
-    for folder in ${side[@]+"${side[@]}"}; do
-      if [[ $folder == */Integration/Operator* || ${#main[@]} -eq 0 ]]; then run_folder "$folder" "$@"
-      else nice -n 5 tests/run.sh --run "$folder" "$@"
-      fi
-    done >&3 | for folder in ${main[@]+"${main[@]}"}; do run_folder "$folder" "$@" < /dev/null; done
+    {
+      for folder in ${side[@]+"${side[@]}"}; do
+        if [[ $folder == */Integration/Operator* || ${#main[@]} -eq 0 ]]; then run_folder "$folder" "$@"
+        else nice -n 5 tests/run.sh --run "$folder" "$@"
+        fi
+      done
+      # `make up` repeats a build that has failed, and reports the cause.
+      [ -z "${BUILD_IMAGES:-}" ] || nice -n 15 operator/deploy/images/build.sh dev-% > "$logs/images.log" 2>&1 || true
+    } >&3 | for folder in ${main[@]+"${main[@]}"}; do run_folder "$folder" "$@" < /dev/null; done
   } 3>&1
   for folder in ${alone[@]+"${alone[@]}"}; do run_folder "$folder" "$@"; done
 }

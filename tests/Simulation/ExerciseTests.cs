@@ -9,6 +9,7 @@ using Raft.World.Rules;
 
 namespace Raft.Simulation.Tests;
 
+[Trait("Cases", "scaled")]
 public sealed class ExerciseTests : IDisposable
 {
     private readonly DirectoryInfo _pages = Directory.CreateTempSubdirectory("raft-exercise-");

@@ -8,6 +8,7 @@ using Raft.World.Rules;
 namespace Raft.Simulation.Tests;
 
 /// <summary>The small version of <c>make check</c>.</summary>
+[Trait("Cases", "scaled")]
 public sealed class ExplorerTests : IDisposable
 {
     private readonly DirectoryInfo _pages = Directory.CreateTempSubdirectory("raft-check-");

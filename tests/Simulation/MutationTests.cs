@@ -5,6 +5,7 @@ using Raft.Simulation.Mutations;
 namespace Raft.Simulation.Tests;
 
 /// <summary>Verifies that the simulator detects every broken rule.</summary>
+[Trait("Cases", "scaled")]
 public class MutationTests
 {
     /// <summary>

@@ -3,6 +3,7 @@
 namespace Raft.Simulation.Tests;
 
 /// <summary>Runs a small number of seeds. Use the command line to run more (<see cref="SimulatorCommand"/>).</summary>
+[Trait("Cases", "scaled")]
 public class SimulationTests
 {
     public static TheoryData<int> Batches => [.. Enumerable.Range(0, 10)];

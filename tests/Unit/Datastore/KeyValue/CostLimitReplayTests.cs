@@ -8,6 +8,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 namespace Raft.KeyValue.Tests;
 
 /// <summary>Verifies how the cost limits in released logs are applied.</summary>
+[Trait("Cases", "scaled")]
 public sealed class CostLimitReplayTests
 {
     private const int Limit = 100;

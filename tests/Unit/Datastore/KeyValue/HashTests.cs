@@ -5,6 +5,7 @@ using CsCheck;
 namespace Raft.KeyValue.Tests;
 
 /// <summary>Tests the hash that is used to compare members whose applied and compacted revisions differ.</summary>
+[Trait("Cases", "scaled")]
 public sealed class HashTests
 {
     [Fact]

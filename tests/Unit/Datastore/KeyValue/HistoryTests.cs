@@ -10,6 +10,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 namespace Raft.KeyValue.Tests;
 
 /// <summary>Tests reads of keys with many versions.</summary>
+[Trait("Cases", "scaled")]
 public sealed class HistoryTests
 {
     [Fact]

@@ -12,6 +12,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 namespace Raft.KeyValue.Tests;
 
 /// <summary>Verifies format 5, which keeps large values and tombstones apart from the keys, and the conversion to it.</summary>
+[Trait("Cases", "scaled")]
 public sealed class LargeValueTests
 {
     private static readonly string Large = new('v', 100_000);

@@ -6,6 +6,7 @@ using Raft.KeyValue.Layout;
 
 namespace Raft.KeyValue.Tests;
 
+[Trait("Cases", "scaled")]
 public sealed class LayoutTests
 {
     private static readonly Gen<byte[]> UserKey = Gen.Frequency(

@@ -6,6 +6,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.KeyValue.Tests;
 
+[Trait("Cases", "scaled")]
 public sealed class LeaseTests
 {
     private readonly TestStore _store = new();

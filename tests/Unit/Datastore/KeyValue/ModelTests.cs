@@ -9,6 +9,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 namespace Raft.KeyValue.Tests;
 
 /// <summary>Compares the store with <see cref="ModelStore"/> for random requests.</summary>
+[Trait("Cases", "scaled")]
 public sealed class ModelTests
 {
     private static readonly Gen<RelativeRequest[]> History = RandomRequests.History;

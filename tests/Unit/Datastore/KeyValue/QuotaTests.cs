@@ -11,6 +11,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.KeyValue.Tests;
 
+[Trait("Cases", "scaled")]
 public sealed class QuotaTests : IDisposable
 {
     private readonly InMemoryOrderedStore _disk = new();

@@ -11,6 +11,7 @@ using static Raft.Protocol.Etcd.RangeRequest.Types;
 
 namespace Raft.KeyValue.Tests;
 
+[Trait("Cases", "scaled")]
 public sealed class RangeListTests
 {
     private static readonly int[] ValueSizes = [0, 1, 120, 512, 513, 3_000];

@@ -9,6 +9,7 @@ using static Raft.KeyValue.Tests.TimedStore;
 
 namespace Raft.KeyValue.Tests;
 
+[Trait("Cases", "scaled")]
 public sealed class RevisionTimesTests
 {
     private readonly TimedStore _store = new();

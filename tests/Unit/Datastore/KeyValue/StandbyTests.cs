@@ -10,6 +10,7 @@ using Phase = Raft.Protocol.V1.StandbyState.Types.Phase;
 
 namespace Raft.KeyValue.Tests;
 
+[Trait("Cases", "scaled")]
 public sealed class StandbyTests
 {
     private static readonly PutRequest Write = new() { Key = Bytes("client") };

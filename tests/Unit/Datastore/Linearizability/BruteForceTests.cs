@@ -3,6 +3,7 @@
 namespace Raft.Linearizability.Tests;
 
 /// <summary>Compares the checkers with a brute-force search on small random histories.</summary>
+[Trait("Cases", "scaled")]
 public sealed class BruteForceTests
 {
     private static readonly int Histories = RandomCases.Scale(20_000);

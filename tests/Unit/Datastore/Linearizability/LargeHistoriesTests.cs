@@ -5,6 +5,7 @@ using System.Diagnostics;
 namespace Raft.Linearizability.Tests;
 
 /// <summary>Checks long histories. The durations are printed, but not verified.</summary>
+[Trait("Cases", "scaled")]
 public sealed class LargeHistoriesTests(ITestOutputHelper output)
 {
     private static readonly int Operations = RandomCases.ScaleSlow(100_000);

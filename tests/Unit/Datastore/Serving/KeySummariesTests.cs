@@ -10,6 +10,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.Serving.Tests;
 
+[Trait("Cases", "scaled")]
 public sealed class KeySummariesTests : IDisposable
 {
     private readonly InMemoryOrderedStore _disk = new();

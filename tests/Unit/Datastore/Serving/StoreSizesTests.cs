@@ -11,6 +11,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 namespace Raft.Serving.Tests;
 
 /// <summary>Compares a store that has small sizes and a summary with one that has neither.</summary>
+[Trait("Cases", "scaled")]
 public sealed class StoreSizesTests
 {
     private static readonly Gen<(RelativeRequest Write, RelativeRequest Range, int Upkeep)[]> Steps =

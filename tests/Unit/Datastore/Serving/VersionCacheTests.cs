@@ -7,6 +7,7 @@ using Raft.KeyValue.Ports;
 namespace Raft.Serving.Tests;
 
 /// <summary>Verifies that the cache returns exactly the version that a view would find in the ordered store, or nothing.</summary>
+[Trait("Cases", "scaled")]
 public sealed class VersionCacheTests
 {
     private const long Small = 64 * 1024;

@@ -7,6 +7,7 @@ namespace Raft.World.Tests;
 /// <summary>
 /// Runs random actions at random times. If a test fails, its message contains a link that replays the run in the lab (<c>make lab</c>).
 /// </summary>
+[Trait("Cases", "scaled")]
 public sealed class RandomScriptTests
 {
     private const int AttemptsMax = 40;

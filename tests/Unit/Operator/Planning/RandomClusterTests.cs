@@ -11,6 +11,7 @@ namespace Raft.Operator.Planning.Tests;
 /// Runs the planner in simulations with random faults and spec changes. RAFT_PLANNING_SEED=n replays one simulation, and
 /// RAFT_PLANNING_RUNS=n sets the number of simulations.
 /// </summary>
+[Trait("Cases", "scaled")]
 public sealed class RandomClusterTests(ITestOutputHelper output)
 {
     private const int StepsWithFaults = 100;

@@ -7,6 +7,7 @@ using Raft.Operator.Planning.Tests.Simulated;
 namespace Raft.Operator.Planning.Tests;
 
 /// <summary>Breaks one kind of step while several repairs are needed. <see cref="SafetyRules"/> checks every plan.</summary>
+[Trait("Cases", "scaled")]
 public sealed class StuckStepTests
 {
     private static readonly string[] Joining = ["AddLearner", "InitializeMember", "PromoteLearner"];

@@ -8,7 +8,8 @@ public sealed class ContinuousIntegrationTests : IDisposable
 {
     private const string Cleanup = "down WIPE=1";
 
-    private static readonly string[] Targets = ["test", "lint", "test-servers", "test-all NEEDS=programs", "up", "e2e QUICK=1"];
+    private static readonly string[] Targets =
+        ["test", "lint", "counts", "test-all NEEDS=sdk programs AFTER_SHORT=1 BUILD_IMAGES=1", "up QUICK=1", "e2e QUICK=1"];
 
     private readonly SimulatedMachine _machine = new();
 
@@ -16,6 +17,7 @@ public sealed class ContinuousIntegrationTests : IDisposable
     {
         _machine.CopyIntoRepository(".ci/run");
         _machine.Install("engine.sh", "", "repository/tests/EndToEnd/docker");
+        _machine.Install("install-programs.sh", "exit 1", "repository/tests");
         _machine.Install("make", """echo "$*" >> "$STATE/calls"; echo '10 passed, 0 failed'; [ "$1" != "${FAILS:-}" ]""");
     }
 
@@ -34,8 +36,8 @@ public sealed class ContinuousIntegrationTests : IDisposable
 
     [Theory]
     [InlineData("lint", 1, "test")]
-    [InlineData("programs", 3, "test lint servers")]
-    [InlineData("e2e", 5, "test lint servers programs up")]
+    [InlineData("servers", 3, "test lint counts")]
+    [InlineData("e2e", 5, "test lint counts servers up")]
     public async Task Starts_at_a_named_step_and_names_the_omitted_ones(string step, int first, string omitted)
     {
         var (exitCode, output) = await _machine.RunAsync(".ci/run", ["--from", step]);
@@ -48,11 +50,11 @@ public sealed class ContinuousIntegrationTests : IDisposable
     [Fact]
     public async Task Stops_at_a_failed_step_and_says_how_to_continue()
     {
-        var (exitCode, output) = await _machine.RunAsync(".ci/run", [], "FAILS=test-servers");
+        var (exitCode, output) = await _machine.RunAsync(".ci/run", [], "FAILS=counts");
 
         Assert.Equal(1, exitCode);
         Assert.Equal([Cleanup, .. Targets[..3], Cleanup], _machine.Calls);
-        Assert.EndsWith(".ci/run --from servers\n\n12 passed, 1 failed, 0 skipped\n", output);
+        Assert.EndsWith(".ci/run --from counts\n\n11 passed, 1 failed, 0 skipped\n", output);
     }
 
     [Theory]
@@ -65,7 +67,7 @@ public sealed class ContinuousIntegrationTests : IDisposable
         var (exitCode, output) = await _machine.RunAsync(".ci/run", arguments);
 
         Assert.Equal(2, exitCode);
-        Assert.Contains("test lint servers programs up e2e", output);
+        Assert.Contains("test lint counts servers up e2e", output);
         Assert.Empty(_machine.Calls);
     }
 }

@@ -56,6 +56,22 @@ public sealed class TestSettingsTests : IDisposable
     }
 
     [Fact]
+    public async Task After_the_short_tests_only_those_run_that_need_processes_or_more_cases()
+    {
+        _machine.Link("nice");
+        File.WriteAllText(_machine.PathOf("repository/tests/Simulation/Tests.cs"), """[Trait("Cases", "scaled")]""");
+
+        var (exitCode, output) = await _machine.ShellAsync("make test-servers NATIVE=0 AFTER_SHORT=1");
+
+        Assert.True(exitCode == 0, output);
+        Assert.Collection(
+            _machine.Calls.Skip(1).Order(StringComparer.Ordinal),
+            static call => Assert.Matches("^run tests/Integration/Agent .* -trait- Starts=nothing$", call),
+            static call => Assert.Matches("^run tests/Integration/Robustness .* -trait- Starts=nothing$", call),
+            static call => Assert.Matches("^run tests/Simulation .* -trait Starts=processes -trait Cases=scaled$", call));
+    }
+
+    [Fact]
     public async Task Without_a_project_only_the_short_tests_run()
     {
         var (exitCode, output) = await _machine.ShellAsync("make test");

@@ -11,6 +11,7 @@ using Kind = Raft.Protocol.Etcd.Permission.Types.Type;
 namespace Raft.KeyValue.Tests.Auth;
 
 /// <summary>Tests the permission checks that run when a command is applied or a view is read.</summary>
+[Trait("Cases", "scaled")]
 public sealed class AuthPermissionTests
 {
     private static readonly string[] Bounds = ["a", "b", "bb", "c", "d"];

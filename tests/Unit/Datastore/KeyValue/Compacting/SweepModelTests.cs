@@ -12,6 +12,7 @@ using Pair = Raft.Protocol.Etcd.KeyValue;
 namespace Raft.KeyValue.Tests;
 
 /// <summary>Interleaves the steps of compactions with everything else that can happen to a store, and checks it after each.</summary>
+[Trait("Cases", "scaled")]
 public sealed class SweepModelTests
 {
     private const int Seeds = 150;

@@ -12,6 +12,7 @@ namespace Raft.KeyValue.Tests.Sessions;
 /// Compares sessions with a simple model. The simulated network delays, duplicates and reorders requests, and the model counts how often
 /// each request takes effect.
 /// </summary>
+[Trait("Cases", "scaled")]
 public sealed class SessionModelTests
 {
     private static readonly SessionLimits Limits = new() { SessionsMax = 4, ResponsesMax = 3, ExpiriesPerCommand = 1 };

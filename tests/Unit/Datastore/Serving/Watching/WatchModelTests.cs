@@ -7,6 +7,7 @@ namespace Raft.Serving.Tests.Watching;
 /// <summary>
 /// Runs random writes, compactions and event drops with slow and fast clients, and checks the received events against the full history.
 /// </summary>
+[Trait("Cases", "scaled")]
 public sealed class WatchModelTests
 {
     [Fact]

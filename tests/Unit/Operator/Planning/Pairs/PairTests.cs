@@ -8,6 +8,7 @@ namespace Raft.Operator.Planning.Tests.Pairs;
 /// Starts each operation at each step of each other one, and reverts either. RAFT_PLANNING_RUNS sets the size of the sample, CASES selects
 /// another sample, and RAFT_PLANNING_SEED replays one case.
 /// </summary>
+[Trait("Cases", "scaled")]
 public sealed class PairTests(ITestOutputHelper output)
 {
     private static readonly Lazy<List<Case>> All = new(() =>
