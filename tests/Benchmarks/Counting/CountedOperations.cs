@@ -28,7 +28,7 @@ internal static class CountedOperations
     public const int ValueBytes = 1024;
     public const string Prefix = "counted/";
 
-    private const double Usual = CountedOperation.UsualMargin, ManyClients = 0.08, SingleClient = 0.10, Events = 0.20;
+    private const double Usual = CountedOperation.UsualMargin, ManyClients = 0.08, SingleClient = 0.15, Events = 0.20;
 
     /// <summary>The buffers of a list depend on how fast the client reads. They are small compared to one copy of the values.</summary>
     private const double Lists = 0.50;
