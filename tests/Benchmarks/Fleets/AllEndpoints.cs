@@ -77,46 +77,42 @@ internal sealed class AllEndpoints
 
     private async Task<bool> TryConnectUntilClosedAsync(TlsCluster cluster, int index, IPAddress source, CancellationToken end)
     {
-        var (member, closed) = (cluster.Members[index], new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        var port = cluster.Members[index].ClientPort;
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
             socket.Bind(new IPEndPoint(source, 0));
-            await socket.ConnectAsync(IPAddress.Loopback, member.ClientPort, end);
-            var unused = socket;
+            await socket.ConnectAsync(IPAddress.Loopback, port, end);
+            var deadline = DateTime.UtcNow + ConnectTimeout;
+            using var stream = new TlsClientStream(socket, cluster.ClientContext);
+            await stream.ShakeHandsAsync(end).WaitAsync(ConnectTimeout, end);
+            var unused = stream;
             using var handler = new SocketsHttpHandler
             {
-                SslOptions = cluster.CreateTlsOptions(),
+                UseProxy = false,
                 PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
 
                 // The handler asks for another connection when the member has announced that it will close this one.
                 ConnectCallback = (_, _) => Interlocked.Exchange(ref unused, null) is null
                     ? throw new IOException("The connection is closing.")
-                    : new(new ObservedStream(socket, closed)),
+                    : new(stream),
             };
-            using var channel = GrpcChannel.ForAddress(member.ClientUrl, new() { HttpHandler = handler });
+
+            // The stream is already encrypted.
+            using var channel = GrpcChannel.ForAddress($"http://127.0.0.1:{port}", new() { HttpHandler = handler });
             var probe = new RangeRequest { Key = ByteString.CopyFromUtf8("probe"), Serializable = true };
-            await new KV.KVClient(channel).RangeAsync(probe, deadline: DateTime.UtcNow + ConnectTimeout, cancellationToken: end);
+            await new KV.KVClient(channel).RangeAsync(probe, deadline: deadline, cancellationToken: end);
             Volatile.Write(ref _connected[index], channel);
-            await closed.Task.WaitAsync(end);
+            await stream.Closed.WaitAsync(end);
             return true;
         }
-        catch (Exception error) when (error is SocketException || IsFailedCall(error, end))
+        catch (Exception error) when (error is SocketException or TimeoutException || IsFailedCall(error, end))
         {
             return false;
         }
         finally
         {
             Volatile.Write(ref _connected[index], null);
-        }
-    }
-
-    private sealed class ObservedStream(Socket socket, TaskCompletionSource closed) : NetworkStream(socket)
-    {
-        protected override void Dispose(bool disposing)
-        {
-            closed.TrySetResult();
-            base.Dispose(disposing);
         }
     }
 }

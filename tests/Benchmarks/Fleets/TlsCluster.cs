@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using Raft.Benchmarks.Servers;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
@@ -13,8 +11,6 @@ internal sealed class TlsCluster : IAsyncDisposable
 {
     private readonly DirectoryInfo _certificates = Directory.CreateTempSubdirectory("raft-bench-");
     private readonly LocalCluster _cluster;
-    private readonly SslStreamCertificateContext _client;
-    private readonly string _memberThumbprint;
 
     public TlsCluster(ServerKind kind, DirectoryInfo data)
     {
@@ -22,9 +18,7 @@ internal sealed class TlsCluster : IAsyncDisposable
         File.WriteAllText(PathOf("ca.crt"), authority.Certificate.ExportCertificatePem());
         authority.Issue(_certificates.FullName, "member");
         authority.Issue(_certificates.FullName, "client");
-        _client = SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(PathOf("client.crt"), PathOf("client.key")), null);
-        using var member = X509CertificateLoader.LoadCertificateFromFile(PathOf("member.crt"));
-        _memberThumbprint = member.Thumbprint;
+        ClientContext = TlsClientStream.CreateContext(PathOf("client.crt"), PathOf("client.key"));
         _cluster = new(kind.Program.With([.. GetFlags("--"), .. GetFlags("--peer-")]), size: 3, data.FullName);
 
         string[] GetFlags(string side) =>
@@ -36,14 +30,7 @@ internal sealed class TlsCluster : IAsyncDisposable
 
     public IReadOnlyList<LocalMember> Members => _cluster.Members;
 
-    /// <summary>Pins the members' certificate, which leaves more CPU time to them than building its chain.</summary>
-    public SslClientAuthenticationOptions CreateTlsOptions() => new()
-    {
-        ClientCertificateContext = _client,
-        CertificateChainPolicy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck },
-        RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate?.GetCertHashString() == _memberThumbprint,
-        AllowTlsResume = false,
-    };
+    public nint ClientContext { get; }
 
     public Task StartAsync()
     {
