@@ -45,16 +45,20 @@ internal sealed class LoadCommand
         };
         root.Validators.Add(result =>
         {
-            if (result.GetValue(_part) is Part.Bystander or Part.Compare && FindUnknownName(result.GetValue(_only)) is { } name)
-                result.AddError($"--only: '{name}' is neither a workload nor one of {string.Join(", ", DisturbanceList.Names)}");
+            var part = result.GetValue(_part);
+            if (part is Part.Bystander or Part.Compare && FindUnknownName(result.GetValue(_only), part == Part.Compare) is { } name)
+            {
+                var workloads = LoadList.Matching(null).Where(_ => part == Part.Compare).Select(static load => load.Name);
+                result.AddError($"--only: '{name}' is not one of {string.Join(", ", DisturbanceList.Names.Concat(workloads))}");
+            }
         });
         root.SetAction(MeasureAsync);
         return root.Parse(args).InvokeAsync();
     }
 
     /// <summary>A mistyped name would select nothing, and a comparison of nothing finds no regression.</summary>
-    private static string? FindUnknownName(string? only) =>
-        only?.Split(',').FirstOrDefault(static name => !DisturbanceList.Names.Contains(name) && LoadList.Matching(name) is []);
+    private static string? FindUnknownName(string? only, bool hasWorkloads) => only?.Split(',')
+        .FirstOrDefault(name => !DisturbanceList.Names.Contains(name) && !(hasWorkloads && LoadList.Matching(name) is [_, ..]));
 
     private async Task<int> MeasureAsync(ParseResult options, CancellationToken stop)
     {

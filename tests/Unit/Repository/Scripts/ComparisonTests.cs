@@ -54,6 +54,20 @@ public sealed class ComparisonTests
         Assert.Equal(isReported, regressions.Count > 0);
     }
 
+    [Theory]
+    [InlineData(21, 130, 13, 0)]
+    [InlineData(22, 131, 14, 3)]
+    public async Task Each_kind_of_figure_has_the_limit_that_the_guide_names(double median, double longest, double cost, int reported)
+    {
+        var regressions = await RegressionSearch.FindRegressionsAsync(3, (build, _) =>
+            Task.FromResult(build == Contender.Release ? ListCells(10, 10, 10) : ListCells(median, longest, cost)));
+
+        Assert.Equal(reported, regressions.Count);
+
+        static IEnumerable<Cell> ListCells(double median, double longest, double cost) =>
+            [Cell.OfMedianDelay("median", median), Cell.OfLongestDelay("longest", longest), Cell.OfCost("cost", cost)];
+    }
+
     /// <summary>Each array has the delays of one round.</summary>
     private Task<IReadOnlyList<Regression>> CompareAsync(double[][] release, double[][] candidate) =>
         RegressionSearch.FindRegressionsAsync(3, (build, _) =>
