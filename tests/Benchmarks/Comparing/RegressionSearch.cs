@@ -22,7 +22,9 @@ internal static class RegressionSearch
         for (var round = 0; round < rounds && suspects is not []; round++)
         {
             var cells = new Dictionary<Contender, IEnumerable<Cell>>();
-            foreach (var build in round % 2 == 0 ? Enum.GetValues<Contender>() : Enum.GetValues<Contender>().Reverse())
+
+            // The first measurement is slower, because the generator compiles its code. For the release, that would clear a real suspect.
+            foreach (var build in round % 2 == 1 ? Enum.GetValues<Contender>() : Enum.GetValues<Contender>().Reverse())
                 cells[build] = await measure(build, suspects?.ConvertAll(static suspect => suspect.Name));
 
             var worse =

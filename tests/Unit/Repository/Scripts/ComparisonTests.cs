@@ -17,7 +17,7 @@ public sealed class ComparisonTests
         Assert.Equal("delay 0 (ms)", regression.Name);
         Assert.Equal([2, 3, 2], regression.Release);
         Assert.Equal([68, 70, 66], regression.Candidate);
-        Assert.Equal([Contender.Release, Contender.Candidate, Contender.Release], _order.Chunk(2).Select(round => round[0]));
+        Assert.Equal([Contender.Candidate, Contender.Release, Contender.Candidate], _order.Chunk(2).Select(round => round[0]));
     }
 
     [Fact]
