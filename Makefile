@@ -112,7 +112,7 @@ bench: ## compare performance with etcd, and update docs/benchmarks.md (QUICK=1 
 bench-backup: ## measure a restore of 1 GiB, and the write throughput during backups
 	@tests/Benchmarks/run.sh backup
 
-compare: ## say what is worse than in the last release, for a quiet client and in short workloads (BASE=commit, CANDIDATE=commit, ONLY=fleet,put-64)
+compare: ## say what is worse than in the last release, for a quiet client and in short workloads, in about 15 minutes (BASE=commit, CANDIDATE=commit, ONLY=fleet,put-64)
 	@BASE='$(BASE)' CANDIDATE='$(CANDIDATE)' tests/Benchmarks/compare.sh $(if $(ONLY),--only '$(ONLY)')
 
 counts: ## check the allocations, syncs, written bytes and visited keys per operation against tests/Benchmarks/counts.md

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
+using System.CommandLine.Invocation;
 using Raft.Benchmarks.Disturbances;
 using Raft.Benchmarks.Loads;
 using Raft.Benchmarks.Parts;
@@ -45,20 +46,30 @@ internal sealed class LoadCommand
         };
         root.Validators.Add(result =>
         {
-            var part = result.GetValue(_part);
-            if (part is Part.Bystander or Part.Compare && FindUnknownName(result.GetValue(_only), part == Part.Compare) is { } name)
-            {
-                var workloads = LoadList.Matching(null).Where(_ => part == Part.Compare).Select(static load => load.Name);
-                result.AddError($"--only: '{name}' is not one of {string.Join(", ", DisturbanceList.Names.Concat(workloads))}");
-            }
+            if (result.GetValue(_rounds) < 1)
+                result.AddError("--rounds must be at least 1");
+            var known = ListNames(result.GetValue(_part));
+            var names = Split(result.GetValue(_only)) ?? [];
+            if (known is not null && names.FirstOrDefault(name => !known.Any(one => LoadList.IsSelected(one, name))) is { } unknown)
+                result.AddError($"--only: '{unknown}' is not one of {string.Join(", ", known)}");
         });
         root.SetAction(MeasureAsync);
-        return root.Parse(args).InvokeAsync();
+        var parsed = root.Parse(args);
+        if (parsed.Action is ParseErrorAction error)
+            error.ShowHelp = false; // The options that run.sh sets would bury the message.
+        return parsed.InvokeAsync();
     }
 
     /// <summary>A mistyped name would select nothing, and a comparison of nothing finds no regression.</summary>
-    private static string? FindUnknownName(string? only, bool hasWorkloads) => only?.Split(',')
-        .FirstOrDefault(name => !DisturbanceList.Names.Contains(name) && !(hasWorkloads && LoadList.Matching(name) is [_, ..]));
+    private static string[]? ListNames(Part? part) => part switch
+    {
+        Part.Bystander => [.. DisturbanceList.Names],
+        Part.Compare => [.. DisturbanceList.Names, .. LoadList.Matching(null).Select(static load => load.Name)],
+        Part.Tenants => TenantsPart.Groups,
+        _ => null,
+    };
+
+    private static string[]? Split(string? list) => list?.Split(',', StringSplitOptions.TrimEntries);
 
     private async Task<int> MeasureAsync(ParseResult options, CancellationToken stop)
     {
@@ -66,7 +77,7 @@ internal sealed class LoadCommand
         var (plan, commit) = (CreatePlan(options), options.GetValue(_commit) ?? "unknown");
         plan.Data.Create();
         if (part == Part.Compare)
-            return await new ComparePart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync();
+            return await new ComparePart(plan, Split(options.GetValue(_only)), stop).RunAsync();
         if (part == Part.Counts)
             return await new CountsPart(plan, stop).RunAsync(GetPath(options, _table), options.GetValue(_update));
 
@@ -78,13 +89,14 @@ internal sealed class LoadCommand
         {
             Part.Large => new LargePart(plan, stop).RunAsync(),
             Part.Pause => new PausePart(plan, stop).RunAsync(),
-            Part.Store => new StorePart(plan, GetPath(options, _tool), options.GetValue(_only)?.Split(','), stop).RunAsync(),
+            Part.Store => new StorePart(plan, GetPath(options, _tool), Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Lists => new ListsPart(plan, GetPath(options, _apiServer), stop).RunAsync(),
-            Part.Growth => new GrowthPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
-            Part.Bystander => new BystanderPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
+            Part.Growth => new GrowthPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
+            Part.Bystander => new BystanderPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
+            Part.Tenants => new TenantsPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
             Part.ControlPlane => new ControlPlanePart(
-                plan, GetPath(options, _apiServer), GetPath(options, _etcdctl), options.GetValue(_only)?.Split(','), stop).RunAsync(),
-            Part.Fleets => new FleetsPart(plan, options.GetValue(_only)?.Split(','), stop).RunAsync(),
+                plan, GetPath(options, _apiServer), GetPath(options, _etcdctl), Split(options.GetValue(_only)), stop).RunAsync(),
+            Part.Fleets => new FleetsPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Endurance => new EndurancePart(plan, GetPath(options, _apiServer), GetPath(options, _agent), stop).RunAsync(),
             Part.Migration => new MigrationPart(plan, GetPath(options, _apiServer), GetPath(options, _agent), stop).RunAsync(),
             Part.Disk => new DiskPart(plan, stop).RunAsync(),
@@ -123,13 +135,13 @@ internal sealed class LoadCommand
         return new()
         {
             Servers = [.. servers.Distinct().Select(name => CreateServer(options, name))],
-            Loads = LoadList.Matching(options.GetValue(_only)),
+            Loads = LoadList.Matching(Split(options.GetValue(_only))),
             Keys = options.GetValue(_keys) ?? part switch
             {
                 Part.Large when !isQuick => LargePart.DefaultKeys,
                 Part.Store => StorePart.DefaultKeys,
                 Part.Lists => ListsPart.DefaultKeys,
-                Part.Growth when !isQuick => GrowthPart.DefaultKeys,
+                Part.Growth or Part.Tenants when !isQuick => GrowthPart.DefaultKeys,
                 Part.ControlPlane => ControlPlanePart.DefaultKeys / (isQuick ? 10 : 1),
                 Part.Fleets => FleetsPart.DefaultAgents / (isQuick ? 10 : 1),
                 Part.Migration => MigrationPart.DefaultKeys / (isQuick ? 10 : 1),

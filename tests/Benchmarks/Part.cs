@@ -18,7 +18,8 @@ internal enum Part
     Large,
     Pause,
 
-    // These two judge a change, and have no place in the report.
+    // These have no place in the report.
+    Tenants,
     Compare,
     Counts,
 }

@@ -6,6 +6,7 @@
 #   compare.sh [--only NAME,...] [--rounds N]   selects disturbances and workloads, or demands more rounds of a suspect
 #   BASE        the commit to compare with (default: the last release)
 #   CANDIDATE   a commit to judge instead of the working tree
+#   RAFT_SERVER a server binary to judge instead of the working tree
 set -euo pipefail
 
 repository=$(CDPATH='' cd "$(dirname "$0")/../.." && pwd)
@@ -14,7 +15,11 @@ repository=$(CDPATH='' cd "$(dirname "$0")/../.." && pwd)
 server_of() {
   local commit=
   [ -z "$1" ] || commit=$(git -C "$repository" rev-parse --quiet --verify --short=8 "$1^{commit}") ||
-    { echo "compare.sh: '$1' is not a commit of this repository; in a shallow clone, run: git fetch --unshallow" >&2; return 2; }
+    {
+      echo "compare.sh: '$1' is not a commit of this repository; docs/reference/versions.md names the commit of each release" >&2
+      echo '  in a shallow clone, first run: git fetch --unshallow' >&2
+      return 2
+    }
   ONLY_RELEASE=$commit "$repository/tests/build-releases.sh" native
 }
 
@@ -23,4 +28,5 @@ if [ -n "${CANDIDATE:-}" ]; then
   export RAFT_SERVER
 fi
 baseline=$(server_of "${BASE:-}")
+echo "baseline: ${BASE:-the last release, $(basename "${baseline%/native/*}")}; raft: ${CANDIDATE:-${RAFT_SERVER:-the working tree}}"
 exec "$repository/tests/Benchmarks/run.sh" --part compare --baseline "$baseline" "$@"

@@ -10,7 +10,7 @@
 #   run.sh --part lists        compares lists of 40,000 pods, in about 5 minutes
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
 #   run.sh --part bystander    measures a quiet client during ten disturbances, in about 25 minutes; --only fleet,leader selects some
-#   run.sh --part tenants      runs only the disturbances of a busy user: list, compare and put
+#   run.sh --part tenants      prints the disturbances of a busy user (list, compare, put), and the time for `usage`
 #   run.sh --part counts       checks the work per operation against counts.md; --update rewrites that table
 #   run.sh --part control-plane  compares stores of 3 and 10 GB under 250 puts of 11 KB per second; this takes about an hour
 #   run.sh --part fleets       compares 1,000 agents (--keys) through restarts, and the writes of many nodes, in about 20 minutes
@@ -86,10 +86,6 @@ fi
 
 options=(--readme "$repository/README.md")
 if [[ $* =~ --part[\ =]tool ]]; then set -- "${@/%tool/store}"; fi
-if [[ $* =~ --part[\ =]tenants ]]; then
-  [[ $* == *--only* ]] || set -- "$@" --only list,compare,put
-  set -- "${@/%tenants/bystander}"
-fi
 if [[ $* =~ --part[\ =]counts ]]; then exec "$program" --data "$data" --raft "$server" --table "$project/counts.md" "$@"; fi
 
 # The full volumes are mounted in a namespace, so that they disappear with the benchmark.
@@ -99,7 +95,7 @@ if [[ $* =~ --part[\ =](bystander|compare) ]]; then
 fi
 if [[ $* =~ --part[\ =]compare ]]; then exec "${run[@]}" --data "$data" --raft "$server" "$@"; fi
 
-if [[ $* =~ ^(--part[\ =][a-z-]+)?$ ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
+if [[ $* =~ ^(--part[\ =][a-z-]+)?$ && $* != *tenants ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
 if [[ $* =~ --part[\ =]store ]]; then options+=(--tool "$("$project/etcd-benchmark.sh")"); fi
 if [[ $* =~ --part[\ =](lists|control-plane|endurance|migration) ]]; then options+=(--api-server "$(find_api_server)"); fi
 if [[ $* =~ --part[\ =](endurance|migration) ]]; then

@@ -58,7 +58,7 @@ internal sealed class BackupBenchmark(ServerKind server, MeasuredAgent agent, Di
         await FillAsync(cluster, KeySpace.DefaultKeys, cancellationToken);
         using var connections = await Connections.OpenAsync(cluster, Target.All, cancellationToken);
         var window = new MeasurementWindow(cluster, new DataDisk(data));
-        var run = new LoadRun(LoadList.Matching("put-256").Single(), KeySpace.DefaultKeys, connections, window);
+        var run = new LoadRun(LoadList.Puts(256), KeySpace.DefaultKeys, connections, window);
         var measurement = await run.RunAsync(WarmUp, () => activity(cluster).GetAwaiter().GetResult(), cancellationToken);
         return measurement.Failures == 0 ? measurement : throw new InvalidOperationException($"a put failed: {measurement.FirstFailure}");
     }

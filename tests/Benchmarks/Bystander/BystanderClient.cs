@@ -30,6 +30,10 @@ internal sealed class BystanderClient(string url, GrpcChannel channel)
     private readonly Lease.LeaseClient _leases = new(channel);
     private readonly Lock.LockClient _locks = new(channel);
 
+    /// <summary>Returns the mean pause between two attempts.</summary>
+    public static TimeSpan PauseOf(Activity activity) =>
+        activity switch { Activity.Connection => ConnectionPause, Activity.Prefix => TimeSpan.Zero, _ => Pause };
+
     /// <summary>Reads the disturbed prefix so often that the median shows the lasting cost, and not that of the first reads.</summary>
     public async Task<List<Sample>> ReadPrefixAsync()
     {
@@ -49,7 +53,7 @@ internal sealed class BystanderClient(string url, GrpcChannel channel)
     /// <summary>Repeats an activity, and completes the last attempt. After a failure, its streams and locks start again.</summary>
     public async Task RepeatAsync(Activity activity, Action<Sample> record, CancellationToken end)
     {
-        var pause = activity switch { Activity.Connection => ConnectionPause, Activity.Prefix => TimeSpan.Zero, _ => Pause };
+        var pause = PauseOf(activity);
         while (!end.IsCancellationRequested)
         {
             using var attempt = new CancellationTokenSource();

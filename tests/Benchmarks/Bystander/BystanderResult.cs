@@ -29,6 +29,17 @@ internal sealed record BystanderResult(ILookup<Phase, Sample> Samples, double Se
         new Reports.Series(Samples[phase].Where(one => one.Activity == activity).Select(static one => one.Milliseconds)).Median
         ?? double.NaN;
 
+    /// <summary>
+    /// Weights each attempt by the time until the next one. A stalled client makes few attempts, so the plain median would omit the stall.
+    /// </summary>
+    public double MedianOverTimeMs(Phase phase, Activity activity)
+    {
+        var delays = Samples[phase].Where(one => one.Activity == activity).Select(static one => one.Milliseconds).Order().ToList();
+        var pause = BystanderClient.PauseOf(activity).TotalMilliseconds;
+        var remaining = delays.Sum(delay => delay + pause) / 2;
+        return delays.FirstOrDefault(delay => (remaining -= delay + pause) <= 0, double.NaN);
+    }
+
     /// <summary>Omits new connections, because the time of a login would hide a short stall.</summary>
     public double LongestMs(Phase phase) => Samples[phase].Where(static one => one.Activity != Activity.Connection)
         .Select(static one => one.Milliseconds).DefaultIfEmpty(double.NaN).Max();

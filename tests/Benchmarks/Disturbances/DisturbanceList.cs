@@ -19,5 +19,5 @@ internal static class DisturbanceList
 
     /// <param name="names">The names to select, or null for all.</param>
     public static IReadOnlyList<Func<Disturbance>> Matching(string[]? names) =>
-        [.. All.Where(create => names?.Contains(create().Name) ?? true)];
+        [.. All.Where(create => names?.Any(name => Loads.LoadList.IsSelected(create().Name, name)) ?? true)];
 }

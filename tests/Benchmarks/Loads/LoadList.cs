@@ -38,11 +38,11 @@ internal static class LoadList
         number => [Put(number), Get(isSerializable: false), Get(isSerializable: true), Transaction(number)]);
 
     /// <summary>Returns the workloads that match the given names.</summary>
-    /// <param name="names">Comma-separated names, or prefixes ending in a dash. Null selects all workloads.</param>
-    public static IReadOnlyList<Load> Matching(string? names) =>
-        [.. All.Where(load => names is null || names.Split(',').Any(name => IsSelected(load.Name, name)))];
+    /// <param name="names">Names, or prefixes ending in a dash. Null selects all workloads.</param>
+    public static IReadOnlyList<Load> Matching(params string[]? names) =>
+        [.. All.Where(load => names is null || names.Any(name => IsSelected(load.Name, name)))];
 
-    private static bool IsSelected(string load, string name) =>
+    public static bool IsSelected(string load, string name) =>
         name.EndsWith('-') ? load.StartsWith(name, StringComparison.Ordinal) : load == name;
 
     private static Load Of(string name, string title, int clients, Func<int, RequestTemplate[]> newRequests) =>
@@ -50,7 +50,7 @@ internal static class LoadList
 
     private static Load WithTarget(Load load) => load with { HasTarget = true, Seconds = Load.LongSeconds };
 
-    private static Load Puts(int clients) => Of("put", "put", clients, number => [Put(number)]);
+    public static Load Puts(int clients) => Of("put", "put", clients, number => [Put(number)]);
 
     private static Load Gets(int clients) => Of("get", "get, linearizable", clients, _ => [Get(isSerializable: false)]);
 

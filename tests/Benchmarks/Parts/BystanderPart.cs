@@ -45,8 +45,16 @@ internal sealed class BystanderPart(BenchmarkPlan plan, string[]? only, Cancella
             """;
         var targets = PutTargets.Select(target => TargetRow.AtMost(
             target.Ms, $"put during {target.Disturbance}",
-            Of(ServerKind.Raft, target.Disturbance, static seen => seen.MedianMs(Phase.During, Activity.Put)), "ms"));
-        return new([.. targets], text, HasFailures: false) { Details = $"{ListDetails()}\n\n" };
+            Of(ServerKind.Raft, target.Disturbance, static seen => seen.MedianOverTimeMs(Phase.During, Activity.Put)), "ms"));
+        return new([.. targets], text, HasFailures: false)
+        {
+            Details = $"{ListDetails()}\n\n",
+            Headlines =
+            [
+                Headline.Of("a quiet client's longest call in any disturbance (ms)", server =>
+                    Of(server, null, static seen => seen.LongestMs(Phase.During)).Highest),
+            ],
+        };
     }
 
     private static string NameOf(Enum value) => value.ToString().ToLowerInvariant();
@@ -56,29 +64,32 @@ internal sealed class BystanderPart(BenchmarkPlan plan, string[]? only, Cancella
         [ListMedians("undisturbed", null, Phase.Before), .. Names.Select(name => ListMedians(name, name, Phase.During))]);
 
     private string[] ListMedians(string title, string? disturbance, Phase phase) =>
-        [title, .. BystanderProcess.Activities.Select(activity => Medians(disturbance, seen => seen.MedianMs(phase, activity)))];
+        [title, .. BystanderProcess.Activities.Select(one => Medians(disturbance, seen => seen.MedianOverTimeMs(phase, one)))];
 
     private string ListConsequences() => Markdown.Table(
-        ["", "longest (ms)", "failed", "refused", "put after", "prefix after", "duration (s)", "requests", "CPU (s)", "read (MB)"],
+        ["", "longest (ms)", "failed", "refused", "put after", "prefix after", "duration (s)", "requests", "CPU (s)"],
         Names.Select(name => (string[])
         [
             name, Medians(name, static seen => seen.LongestMs(Phase.During)),
             Counts(name, CallOutcome.Failed), Counts(name, CallOutcome.Refused),
-            Medians(name, static seen => seen.MedianMs(Phase.After, Activity.Put)),
-            Medians(name, static seen => seen.MedianMs(Phase.After, Activity.Prefix)), Medians(name, static seen => seen.Seconds),
-            Medians(name, static seen => seen.Requests), Medians(name, static seen => seen.Work.Cpu.TotalSeconds),
-            Medians(name, static seen => seen.Work.ReadMB),
+            Medians(name, static seen => seen.MedianOverTimeMs(Phase.After, Activity.Put)),
+            Medians(name, static seen => seen.MedianOverTimeMs(Phase.After, Activity.Prefix)),
+            Medians(name, static seen => seen.Seconds),
+            Medians(name, static seen => seen.Requests is 1 ? double.NaN : seen.Requests),
+            Medians(name, static seen => seen.Work.Cpu.TotalSeconds),
         ]));
 
     private string ListDetails() => Markdown.Table(
-        ["median (ms)", .. Enum.GetValues<Activity>().Select(static activity => NameOf(activity)), "longest", "not served"],
+        ["median (ms)", .. Enum.GetValues<Activity>().Select(static activity => NameOf(activity)), "longest", "not served", "read (MB)"],
         from name in Names
         from phase in Enum.GetValues<Phase>()
         select (string[])
         [
-            .. ListMedians($"{name}, {NameOf(phase)}", name, phase), Medians(name, seen => seen.MedianMs(phase, Activity.Prefix)),
+            .. ListMedians($"{name}, {NameOf(phase)}", name, phase),
+            Medians(name, seen => seen.MedianOverTimeMs(phase, Activity.Prefix)),
             Medians(name, seen => seen.LongestMs(phase)),
             Medians(name, seen => seen.Count(CallOutcome.Failed, phase) + seen.Count(CallOutcome.Refused, phase)),
+            Medians(name, seen => phase == Phase.During ? seen.Work.ReadMB : double.NaN),
         ]);
 
     private string Medians(string? disturbance, Func<BystanderResult, double> read) =>

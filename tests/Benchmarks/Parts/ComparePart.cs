@@ -33,7 +33,7 @@ internal sealed class ComparePart(BenchmarkPlan plan, string[]? only, Cancellati
             {
                 var observation = await new BystanderRound(Announce(build, suspects), plan.Data, stop).ObserveAsync(create);
                 if (observation.Failure is not null && build == Contender.Release)
-                    omitted.Add($"The release itself fails in {name}, which can hide a regression: {observation.Failure}.");
+                    omitted.Add($"The baseline itself fails in {name}, which can hide a regression: {observation.Failure}.");
                 return ListCells(observation).Select(cell => cell with { Name = $"{name}: {cell.Name}" });
             }));
         }
@@ -41,8 +41,8 @@ internal sealed class ComparePart(BenchmarkPlan plan, string[]? only, Cancellati
         if (plan.Loads.Count > 0)
             regressions.AddRange(await RegressionSearch.FindRegressionsAsync(Rounds, MeasureLoadsAsync));
 
-        Console.WriteLine(regressions is [] ? "Nothing is worse than in the release." : Markdown.Table(
-            [$"worse in all {Rounds} rounds", "release", "candidate"],
+        Console.WriteLine(regressions is [] ? "Nothing is worse than in the baseline." : Markdown.Table(
+            [$"worse in all {Rounds} rounds", ServerKind.Baseline, ServerKind.Raft],
             regressions.Select(static one => (string[])[one.Name, Format(one.Release), Format(one.Candidate)])));
         omitted.Distinct().ToList().ForEach(Console.WriteLine);
         return regressions is [] ? 0 : 1;
@@ -54,7 +54,8 @@ internal sealed class ComparePart(BenchmarkPlan plan, string[]? only, Cancellati
     [
         Cell.OfFailures("clients that do not recover", seen.Failure is null ? 0 : 1),
         Cell.OfMedianDelay("time until the disturbing clients are served", 1000 * seen.Seconds),
-        Cell.OfCost("CPU time per request or task (ms)", seen.Work.Cpu.TotalMilliseconds / seen.Requests),
+        Cell.OfCost(
+            "CPU time per request or task (ms)", seen.Failure is null ? seen.Work.Cpu.TotalMilliseconds / seen.Requests : double.NaN),
         .. Enum.GetValues<Phase>().SelectMany(phase => (Cell[])
         [
             Cell.OfFailures($"failed calls {phase}".ToLowerInvariant(), seen.Count(CallOutcome.Failed, phase)),
