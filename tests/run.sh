@@ -65,7 +65,7 @@ follows_short() { [ -n "${AFTER_SHORT:-}" ] && [[ " ${*:2} " == *" $(project_of 
 
 # has_tests FOLDER NEEDS
 has_tests() {
-  if [ "$2" = sdk ] && follows_short "$1" "${quick_projects[@]}"; then sources_match "$1" '"Starts", "processes"|"Cases", "scaled"'
+  if [ "$2" = sdk ] && follows_short "$1" "${quick_projects[@]}"; then sources_match "$1" '"Starts", "|"Cases", "scaled"'
   elif sources_match "$(project_of "$1")" '^\[assembly: Trait\("Needs"'; then sources_match "$(project_of "$1")" "\"Needs\", \"$2\""
   else [ "$2" = sdk ] || sources_match "$1" "\"Needs\", \"$2\""
   fi
@@ -108,7 +108,7 @@ run_folder() {
       set -- "$@" -namespace "$namespace"
     done
   fi
-  if follows_short "$folder" "${quick_projects[@]}"; then set -- "$@" -trait Starts=processes -trait Cases=scaled; fi
+  if follows_short "$folder" "${quick_projects[@]}"; then set -- "$@" -trait 'Starts=*' -trait Cases=scaled; fi
   if follows_short "$folder" "${mixed_projects[@]}"; then set -- "$@" -trait- Starts=nothing; fi
   # Theory rows can have traits of their own, which the filters see only if the rows are enumerated first.
   "$project/bin/$configuration/net10.0/$(basename "$project"/*.csproj .csproj)" -noColor -noLogo -preEnumerateTheories \

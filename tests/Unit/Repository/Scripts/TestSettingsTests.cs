@@ -68,7 +68,7 @@ public sealed class TestSettingsTests : IDisposable
             _machine.Calls.Skip(1).Order(StringComparer.Ordinal),
             static call => Assert.Matches("^run tests/Integration/Agent .* -trait- Starts=nothing$", call),
             static call => Assert.Matches("^run tests/Integration/Robustness .* -trait- Starts=nothing$", call),
-            static call => Assert.Matches("^run tests/Simulation .* -trait Starts=processes -trait Cases=scaled$", call));
+            static call => Assert.Matches("^run tests/Simulation .* -trait Starts=[*] -trait Cases=scaled$", call));
     }
 
     [Fact]
