@@ -40,6 +40,7 @@ internal sealed class BystanderPart(BenchmarkPlan plan, string[]? only, Cancella
             {ListConsequences()}
 
             Cells list {string.Join('/', plan.Servers.Select(static kind => kind.Name))}. The counts are those of the worst round.
+            A median weights each call by the time until the next.
             {string.Concat(failures)}
             {string.Join('\n', methods)}
             """;
