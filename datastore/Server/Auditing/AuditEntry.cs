@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
-using Raft.Server.Accounting;
+using Raft.Server.Limits;
 
 namespace Raft.Server.Auditing;
 

@@ -9,9 +9,9 @@ using Raft.Node;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Accounting;
 using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 

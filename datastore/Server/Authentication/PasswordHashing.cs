@@ -3,7 +3,7 @@
 using System.Net;
 using System.Text;
 using BCrypt.Net;
-using Raft.Server.Admission;
+using Raft.Server.Limits;
 using Raft.Server.Options;
 using Bcrypt = BCrypt.Net.BCrypt;
 
@@ -26,7 +26,7 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
     private const int Ipv6PrefixBytes = 8;
 
     private readonly WeightedTurns _turns = new(Math.Max(1, Environment.ProcessorCount / 2));
-    private readonly Backlog _backlog = new(queuedMax, AdmissionErrors.TooManyLogins);
+    private readonly Backlog _backlog = new(queuedMax, LimitErrors.TooManyLogins);
 
     /// <summary>
     /// A well-formed dummy hash with the configured cost. Passwords for unknown users are checked against this hash, so that timing does

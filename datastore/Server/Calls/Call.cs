@@ -6,8 +6,7 @@ using Grpc.Core;
 using Raft.KeyValue;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Accounting;
-using Raft.Server.Budgets;
+using Raft.Server.Limits;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Calls;

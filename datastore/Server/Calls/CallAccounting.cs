@@ -2,7 +2,6 @@
 
 using Grpc.Core;
 using Raft.Protocol;
-using Raft.Server.Accounting;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;

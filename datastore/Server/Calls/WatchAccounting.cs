@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf;
-using Raft.Server.Accounting;
+using Raft.Server.Limits;
 using Raft.Serving.Watching;
 
 namespace Raft.Server.Calls;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.IO.Pipelines;
+using Raft.Server.Limits.Connections;
 
 namespace Raft.Server.Connections;
 

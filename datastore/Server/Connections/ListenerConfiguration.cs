@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Raft.Server.Limits.Connections;
 using Raft.Server.Options;
 using Raft.Server.Tls;
 using Raft.Transport;
@@ -54,7 +55,9 @@ internal static class ListenerConfiguration
         void Configure(ListenOptions listen)
         {
             listen.Protocols = protocols;
-            var limit = kestrel.ApplicationServices.GetRequiredService<ConnectionLimiter>().Limit(listen, listener, url.Scheme == "https");
+            var limiter = kestrel.ApplicationServices.GetRequiredService<ConnectionLimiter>();
+            var limit = listener switch { Listeners.Peer => limiter.Peers, Listeners.Metrics => limiter.Metrics, _ => limiter.Clients };
+            limiter.Apply(listen, limit, url.Scheme == "https");
             if (listener != Listeners.Peer) // the peer protocol has a shorter timeout of its own
             {
                 DeadClientDetector.Use(listen, kestrel.ApplicationServices.GetRequiredService<ServerOptions>().DeadClientTimeout);

@@ -3,10 +3,10 @@
 using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
-using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits.Watches;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 using Raft.Server.Services;

@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.Etcd.Elections;
-using Raft.Server.Admission;
+using Raft.Server.Limits.Responses;
 
 namespace Raft.Server.Coordination;
 

@@ -3,9 +3,10 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
-using Raft.Server.Admission;
-using Raft.Server.Budgets;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Responses;
+using Raft.Server.Limits.Watches;
 using Raft.Serving.Watching;
 
 namespace Raft.Server.Coordination;

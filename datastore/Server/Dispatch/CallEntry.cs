@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
-using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Requests;
+using Raft.Server.Limits.Responses;
 using Raft.Server.Metrics;
 using Raft.Server.Rpc;
 
@@ -28,9 +30,9 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
             return CallDeadline.Exceeded;
         return limiter.TryStart(call, context, out place) ? null : call switch
         {
-            { IsJson: false, Policy.ShortName: "Watch/Watch" } => AdmissionErrors.TooManyWatchStreams,
-            { Policy.ShortName: "Auth/Authenticate" } => AdmissionErrors.TooManyLogins,
-            _ => AdmissionErrors.TooManyCalls,
+            { IsJson: false, Policy.ShortName: "Watch/Watch" } => LimitErrors.TooManyWatchStreams,
+            { Policy.ShortName: "Auth/Authenticate" } => LimitErrors.TooManyLogins,
+            _ => LimitErrors.TooManyCalls,
         };
     }
 
@@ -43,7 +45,7 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
         if (Admit(call, context, out var place) is { } refusal)
         {
             EarlyRejection.Respond(context, refusal);
-            if (refusal.Equals(AdmissionErrors.TooManyWatchStreams))
+            if (refusal.Equals(LimitErrors.TooManyWatchStreams))
                 serving = CallLimiter.PauseRefusedWatchAsync(context);
         }
         else

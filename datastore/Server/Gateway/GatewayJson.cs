@@ -4,7 +4,7 @@ using System.Buffers;
 using System.Text.Json;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
-using Raft.Server.Admission;
+using Raft.Server.Limits.Requests;
 
 namespace Raft.Server.Gateway;
 

@@ -3,7 +3,7 @@
 using System.IO.Pipelines;
 using System.Net.WebSockets;
 using Microsoft.AspNetCore.Http.Features;
-using Raft.Server.Admission;
+using Raft.Server.Limits.Requests;
 
 namespace Raft.Server.Gateway;
 

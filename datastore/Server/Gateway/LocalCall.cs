@@ -6,8 +6,8 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
-using Raft.Server.Accounting;
 using Raft.Server.Calls;
+using Raft.Server.Limits;
 using Raft.Server.Lists;
 using Raft.Server.Rpc;
 

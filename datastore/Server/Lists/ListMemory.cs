@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Server.Admission;
-using Raft.Server.Budgets;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Responses;
 
 namespace Raft.Server.Lists;
 

@@ -4,8 +4,9 @@ using Grpc.Core;
 using Raft.KeyValue;
 using Raft.KeyValue.Reading;
 using Raft.Protocol.Etcd;
-using Raft.Server.Admission;
 using Raft.Server.Calls;
+using Raft.Server.Limits.Reads;
+using Raft.Server.Limits.Responses;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Lists;

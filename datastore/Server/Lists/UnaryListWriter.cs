@@ -5,8 +5,9 @@ using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
-using Raft.Server.Admission;
 using Raft.Server.Calls;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Responses;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Lists;
@@ -31,7 +32,7 @@ internal sealed class UnaryListWriter(HttpContext context) : ListWriter
         var length = head.CalculateSize() + bytes;
         if (length > int.MaxValue)
         {
-            throw new RpcException(AdmissionErrors.MessageTooLarge);
+            throw new RpcException(LimitErrors.MessageTooLarge);
         }
 
         (_missing, _isSmall) = (bytes, length < ResponseBudget.LargeBytes);

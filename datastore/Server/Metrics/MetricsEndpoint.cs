@@ -5,6 +5,7 @@ using System.IO.Pipelines;
 using Raft.Metrics;
 using Raft.Server.Auditing;
 using Raft.Server.Connections;
+using Raft.Server.Limits.Connections;
 using Raft.Storage;
 using Raft.Transport;
 

@@ -9,11 +9,11 @@ using Raft.KeyValue.Requests;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Accounting;
-using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Writes;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 using Raft.Serving;
@@ -76,7 +76,7 @@ internal sealed class AuthService(
 
             if (ConnectionAccount.Identify(context.GetHttpContext(), request.Name) is null)
             {
-                throw new RpcException(AdmissionErrors.TooManyCalls);
+                throw new RpcException(LimitErrors.TooManyCalls);
             }
 
             if (tokens.Signed is { } signed)

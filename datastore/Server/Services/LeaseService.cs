@@ -8,10 +8,11 @@ using Raft.KeyValue.Auth;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits.Reads;
+using Raft.Server.Limits.Requests;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 

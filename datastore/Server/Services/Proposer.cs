@@ -3,9 +3,9 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.V1;
-using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits.Writes;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Services;

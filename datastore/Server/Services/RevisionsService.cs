@@ -2,10 +2,10 @@
 
 using Grpc.Core;
 using Raft.Protocol.V1;
-using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits.Reads;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Services;

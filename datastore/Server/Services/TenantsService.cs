@@ -3,11 +3,12 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.V1;
-using Raft.Server.Accounting;
-using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Reads;
+using Raft.Server.Limits.Responses;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Services;

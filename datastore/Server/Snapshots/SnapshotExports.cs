@@ -3,7 +3,7 @@
 using Grpc.Core;
 using Raft.Backup.Bolt;
 using Raft.Protocol.Etcd;
-using Raft.Server.Admission;
+using Raft.Server.Limits;
 using Raft.Server.Pacing;
 using Raft.Serving;
 
@@ -27,7 +27,7 @@ internal sealed class SnapshotExports(TimeProvider time) : IDisposable
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stalled.Token);
         if (!await _slots.WaitAsync(TimeSpan.Zero, cancellationToken))
         {
-            throw new RpcException(AdmissionErrors.TooManyCalls);
+            throw new RpcException(LimitErrors.TooManyCalls);
         }
 
         try

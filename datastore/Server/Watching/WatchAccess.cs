@@ -3,10 +3,11 @@
 using Grpc.Core;
 using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
-using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Watches;
 using Raft.Server.Rpc;
 using Raft.Serving.Watching;
 
@@ -36,8 +37,8 @@ internal sealed class WatchAccess(
             RpcErrors.ThrowIfError(auth.CheckRead(identity, range.First, range.RangeEnd));
             if ((_user ??= DeclaredUser.Find(auth, identity?.User, context)) is not null)
                 _isDeclared.TrySetResult();
-            audit.AddWatch(context, request, hasRoom ? Status.DefaultSuccess : AdmissionErrors.TooManyCalls);
-            return hasRoom ? null : AdmissionErrors.TooManyCalls.Detail;
+            audit.AddWatch(context, request, hasRoom ? Status.DefaultSuccess : LimitErrors.TooManyCalls);
+            return hasRoom ? null : LimitErrors.TooManyCalls.Detail;
         }
         catch (RpcException rejection)
         {

@@ -3,12 +3,12 @@
 using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
-using Raft.Server.Accounting;
-using Raft.Server.Admission;
 using Raft.Server.Authentication;
 using Raft.Server.Calls;
 using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Watches;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Rpc;

@@ -4,8 +4,8 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Grpc.Core;
-using Raft.Server.Accounting;
-using Raft.Server.Admission;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Watches;
 using Raft.Server.Metrics;
 using Raft.Server.Rpc;
 

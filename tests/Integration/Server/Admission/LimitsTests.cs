@@ -8,8 +8,10 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Raft.Client.Commands;
 using Raft.Protocol.Etcd;
-using Raft.Server.Admission;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits.Reads;
+using Raft.Server.Limits.Responses;
+using Raft.Server.Limits.Writes;
 
 namespace Raft.Server.Tests.Admission;
 

@@ -5,7 +5,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
-using Raft.Server.Admission;
+using Raft.Server.Limits.Responses;
 
 namespace Raft.Server.Tests.Admission;
 

@@ -4,7 +4,7 @@ using Grpc.Core;
 using Raft.Client;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
-using Raft.Server.Admission;
+using Raft.Server.Limits;
 using Raft.Server.Rpc;
 
 namespace Raft.ServerComponents.Tests;
@@ -15,15 +15,15 @@ public sealed class CallErrorsTests
     [Fact]
     public void A_refusal_because_of_other_requests_is_temporary() => Assert.All(
         [
-            AdmissionErrors.TooManyCalls, AdmissionErrors.NoMemoryForRequest, AdmissionErrors.NoMemoryForResponse,
-            AdmissionErrors.TooManyLogins,
+            LimitErrors.TooManyCalls, LimitErrors.NoMemoryForRequest, LimitErrors.NoMemoryForResponse,
+            LimitErrors.TooManyLogins,
         ],
         static status => Assert.True(new RpcException(status).IsTemporary()));
 
     [Fact]
     public void Errors_that_a_repetition_does_not_remove_are_not_temporary() => Assert.All(
         [
-            new(AdmissionErrors.NoMemoryForWriteResponse(1)), new(AdmissionErrors.ResponseTooLarge(1)),
+            new(LimitErrors.NoMemoryForWriteResponse(1)), new(LimitErrors.ResponseTooLarge(1)),
             RpcErrors.Create(StoreError.NoSpace), RpcErrors.Create(AuthError.PermissionDenied), RpcErrors.Create(AuthError.Failed),
         ],
         static (RpcException error) => Assert.False(error.IsTemporary()));

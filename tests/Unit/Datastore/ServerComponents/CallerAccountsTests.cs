@@ -2,8 +2,8 @@
 
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
-using Raft.Server.Accounting;
-using Raft.Server.Admission;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Requests;
 using Raft.Server.Options;
 
 namespace Raft.ServerComponents.Tests;

@@ -2,8 +2,8 @@
 
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
-using Raft.Server.Admission;
 using Raft.Server.Calls;
+using Raft.Server.Limits;
 using Raft.Server.Rpc;
 
 namespace Raft.ServerComponents.Tests;

@@ -3,6 +3,7 @@
 using System.IO.Pipelines;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Server.Connections;
+using Raft.Server.Limits.Connections;
 
 namespace Raft.ServerComponents.Tests;
 

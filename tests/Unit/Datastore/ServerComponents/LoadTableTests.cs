@@ -2,7 +2,7 @@
 
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
-using Raft.Server.Accounting;
+using Raft.Server.Calls;
 
 namespace Raft.ServerComponents.Tests;
 

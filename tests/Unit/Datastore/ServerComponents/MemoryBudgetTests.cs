@@ -3,8 +3,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
-using Raft.Server.Accounting;
-using Raft.Server.Budgets;
+using Raft.Server.Limits;
 
 namespace Raft.ServerComponents.Tests;
 

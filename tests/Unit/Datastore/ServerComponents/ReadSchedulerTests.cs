@@ -3,7 +3,8 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
-using Raft.Server.Admission;
+using Raft.Server.Limits.Reads;
+using Raft.Server.Limits.Responses;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Node;
-using Raft.Server.Admission;
+using Raft.Server.Limits.Requests;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -4,8 +4,9 @@ using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Tests;
-using Raft.Server.Admission;
-using Raft.Server.Budgets;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Reads;
+using Raft.Server.Limits.Responses;
 
 namespace Raft.ServerComponents.Tests;
 
@@ -106,7 +107,7 @@ public sealed class ResponseBudgetTests
 
         Assert.False(waiting.IsCompleted);
         await _time.AdvanceUntilAsync(() => waiting.IsCompleted, stepSeconds: 10);
-        Assert.Equal(AdmissionErrors.NoMemoryForResponse, (await Assert.ThrowsAsync<RpcException>(() => waiting)).Status);
+        Assert.Equal(LimitErrors.NoMemoryForResponse, (await Assert.ThrowsAsync<RpcException>(() => waiting)).Status);
         Assert.Equal(holder.Bytes, _budget.ReservedBytes);
     }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Server.Admission;
+using Raft.Server.Limits.Watches;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.AspNetCore.Http;
-using Raft.Server.Admission;
+using Raft.Server.Limits.Responses;
+using Raft.Server.Limits.Watches;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.Extensions.Time.Testing;
-using Raft.Server.Admission;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Reads;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Raft.Server.Limits;
+
+/// <summary>The origin of a call, for all limits and reports.</summary>
+internal sealed class Caller(IFeatureCollection features)
+{
+    private readonly IHttpConnectionFeature? _connection = features.Get<IHttpConnectionFeature>();
+    private readonly ConnectionAccount? _account = features.Get<ConnectionAccount>();
+
+    /// <summary>Null until a token or a certificate has identified the caller.</summary>
+    public string? User { get; set; }
+
+    /// <summary>Null for a Unix socket. Logins take turns by address, because they have no user yet.</summary>
+    public IPAddress? Address => _connection?.RemoteIpAddress;
+
+    public int Port => _connection?.RemotePort ?? 0;
+
+    /// <summary>The verified certificate of the connection. It is recorded only for the audit log.</summary>
+    public X509Certificate2? Certificate { get; set; }
+
+    /// <summary>The account of the call: its user's, or else its connection's. Null without a client connection.</summary>
+    public Holder? Holder
+    {
+        get => field ?? _account?.Owner;
+        set;
+    }
+
+    /// <summary>The key under which the caller takes turns with others: its user, or else its connection.</summary>
+    public string Key => User ?? _connection?.ConnectionId ?? "";
+
+    /// <summary>The name under which the caller is reported: its user, or else its address.</summary>
+    public string Name => User ?? Host;
+
+    /// <summary>
+    /// The key for the caller's share of memory. The user separates the tenants behind a proxy, and the address the hosts of one user.
+    /// A request arrives before its user is known, and then counts for the user of its connection.
+    /// </summary>
+    public MemoryShare Share => new(User ?? Holder?.User, Address);
+
+    /// <summary>The address as text.</summary>
+    public string Host => _account?.Owner.Address ?? NameOf(Address);
+
+    /// <param name="address">Null for a Unix socket.</param>
+    public static string NameOf(IPAddress? address) =>
+        address is null ? "local" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
+}
+
+/// <summary>See <see cref="Caller.Share"/>.</summary>
+internal readonly record struct MemoryShare(string? User, IPAddress? Address);
+
+/// <summary>How a caller has shown who it is.</summary>
+/// <param name="User">Null if that is unknown.</param>
+/// <param name="Means"><c>password</c>, <c>token</c>, <c>certificate</c> or <c>none</c>.</param>
+/// <param name="OtherCertificate">The common name of a certificate that was presented, but has not identified the user.</param>
+internal readonly record struct CallerProof(string? User, string Means, string? OtherCertificate = null);

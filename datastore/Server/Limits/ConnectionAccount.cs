@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
+using Raft.Server.Options;
+
+namespace Raft.Server.Limits;
+
+/// <summary>Each connection can hold one of each of these, regardless of the limits.</summary>
+[Flags]
+internal enum ConnectionRoom
+{
+    None = 0,
+    WatchStream = 1,
+    RenewalStream = 2,
+
+    /// <summary>A refused watch stream, during the pause before its error.</summary>
+    Refusal = 4,
+}
+
+/// <summary>
+/// A connection's entry in the <see cref="CallerAccounts"/>, stored as a connection feature. The connection counts for its address until
+/// its first user is known. A proxy can carry the streams of several users, so each of them gets a holder. Thread-safe.
+/// </summary>
+internal sealed class ConnectionAccount : IDisposable
+{
+    private readonly Lock _lock = new();
+    private readonly CallerAccounts _accounts;
+    private readonly Holder _anonymous;
+    private readonly int _bytes;
+    private Dictionary<string, Holder>? _users;
+    private volatile Holder _owner;
+    private bool _isClosed;
+    private int _usedRoom;
+
+    private ConnectionAccount(CallerAccounts accounts, Holder anonymous, int bytes)
+    {
+        (_accounts, _anonymous, _owner, _bytes) = (accounts, anonymous, anonymous, bytes);
+        Charge(1);
+    }
+
+    /// <summary>The holder of the connection itself, and of its short calls.</summary>
+    public Holder Owner => _owner;
+
+    /// <summary>Returns null if the connection is refused.</summary>
+    /// <param name="bytes">The memory that the connection needs without any call.</param>
+    public static ConnectionAccount? TryOpen(CallerAccounts accounts, EndPoint? remote, int bytes)
+    {
+        var holder = accounts.Open(user: null, Caller.NameOf((remote as IPEndPoint)?.Address));
+        if (accounts.MayConnect(holder))
+        {
+            return new(accounts, holder, bytes + (accounts.ConnectionsPrepay ? MemoryLimits.PrepaidBytes : 0));
+        }
+
+        accounts.Close(holder);
+        return null;
+    }
+
+    /// <summary>Returns the holder for the user of a call. If that is refused, it closes the connection and returns null.</summary>
+    public static Holder? Identify(HttpContext context, string user)
+    {
+        var holder = context.Features.GetRequiredFeature<ConnectionAccount>().Identify(user);
+        if (holder is null)
+        {
+            context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        }
+
+        return holder;
+    }
+
+    /// <summary>Returns the holder for a user's calls, or null if this is the first user, and must not have another connection.</summary>
+    public Holder? Identify(string user)
+    {
+        lock (_lock)
+        {
+            if (_isClosed)
+            {
+                return null;
+            }
+
+            var holder = (_users ??= []).GetValueOrDefault(user) ?? (_users[user] = _accounts.Open(user, _anonymous.Address!));
+            if (_owner == _anonymous)
+            {
+                if (!_accounts.MayConnect(holder))
+                {
+                    return null;
+                }
+
+                Charge(-1);
+                _owner = holder;
+                Charge(1);
+            }
+
+            return holder;
+        }
+    }
+
+    /// <summary>Returns whether the room was free. If so, pass it to <see cref="Vacate"/> in the end.</summary>
+    public bool TryOccupy(ConnectionRoom room) => (Interlocked.Or(ref _usedRoom, (int)room) & (int)room) == 0;
+
+    public void Vacate(ConnectionRoom room) => Interlocked.And(ref _usedRoom, ~(int)room);
+
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+            Charge(-1);
+            foreach (var holder in (_users?.Values ?? Enumerable.Empty<Holder>()).Append(_anonymous))
+            {
+                _accounts.Close(holder);
+            }
+        }
+    }
+
+    private void Charge(int sign)
+    {
+        _owner.Add(Resource.Connections, sign);
+        _owner.Add(Resource.Bytes, sign * _bytes);
+    }
+}

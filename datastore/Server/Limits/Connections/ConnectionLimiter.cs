@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Net;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Raft.Metrics;
+using Raft.Server.Options;
+using Raft.Transport.Listening;
+
+namespace Raft.Server.Limits.Connections;
+
+/// <summary>Limits the open connections of clients, peers and probes separately, so that none of them can lock out the others.</summary>
+/// <remarks>
+/// Kestrel's own limit applies to each endpoint, and only after a connection has waited for a thread. This class closes an excess
+/// connection before the next one is accepted. The <see cref="CallerAccounts"/> divide the limit for clients among them.
+/// </remarks>
+internal sealed class ConnectionLimiter : IConnectionListenerFactory
+{
+    private const long LogIntervalMs = 60_000;
+
+    private readonly SocketTransportFactory _sockets;
+    private readonly CallerAccounts _accounts;
+    private readonly List<(EndPoint EndPoint, ListenerLimit Limit, bool IsTls)> _endpoints = [];
+
+    public ConnectionLimiter(SocketTransportFactory sockets, CallerAccounts accounts, ILogger<ConnectionLimiter> logger)
+    {
+        (_sockets, _accounts) = (sockets, accounts);
+        var limits = DescriptorLimits.Detected;
+        var rejected = All.Counters("raft_server_connections_rejected_total", "Connections closed because of the limit.", "listener");
+        var maxima = All.Gauges("raft_server_connections_max", "Maximum number of open connections.", "listener");
+        Clients = Create("client", limits.ClientConnections);
+        Peers = Create("peer", limits.PeerConnections);
+        Metrics = Create("metrics", limits.MetricsConnections);
+
+        ListenerLimit Create(string name, long max)
+        {
+            maxima.With(name).Add(max);
+            return new(name, max, rejected.With(name), logger);
+        }
+    }
+
+    public ListenerLimit Clients { get; }
+
+    public ListenerLimit Peers { get; }
+
+    public ListenerLimit Metrics { get; }
+
+    public MetricSet All { get; } = new();
+
+    /// <summary>Counts the connections of an endpoint. Call this before adding any middleware.</summary>
+    public void Apply(ListenOptions listen, ListenerLimit limit, bool isTls)
+    {
+        _endpoints.Add((listen.EndPoint, limit, isTls));
+        listen.Use(next => async connection =>
+        {
+            try
+            {
+                await next(connection);
+            }
+            finally
+            {
+                connection.Features.Get<ConnectionAccount>()?.Dispose();
+                limit.Release();
+            }
+        });
+    }
+
+    public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        // For localhost, Kestrel binds an IPv4 and an IPv6 copy of the configured endpoint.
+        var (_, limit, isTls) = _endpoints.Find(known => ReferenceEquals(known.EndPoint, endpoint)) is { Limit: not null } same
+            ? same
+            : _endpoints.Find(known => known.EndPoint.Equals(new IPEndPoint(IPAddress.Loopback, ((IPEndPoint)endpoint).Port)));
+        return new LimitedListener(
+            await _sockets.BindAsync(endpoint, cancellationToken),
+            connection => limit.TryAcquire() && (limit != Clients || TryEnter(connection, isTls)));
+    }
+
+    private bool TryEnter(ConnectionContext connection, bool isTls)
+    {
+        var bytes = isTls ? MemoryLimits.TlsConnectionBytes : MemoryLimits.ConnectionBytes;
+        if (ConnectionAccount.TryOpen(_accounts, connection.RemoteEndPoint, bytes) is not { } entry)
+        {
+            Clients.Reject();
+            return false;
+        }
+
+        connection.Features.Set(entry);
+        return true;
+    }
+
+    internal sealed class ListenerLimit(string name, long max, Counter rejected, ILogger logger) : IConnectionLimit
+    {
+        private long _open;
+        private long _nextLog;
+
+        public bool TryAcquire()
+        {
+            if (Interlocked.Increment(ref _open) <= max)
+            {
+                return true;
+            }
+
+            Reject();
+            if (Environment.TickCount64 >= Volatile.Read(ref _nextLog))
+            {
+                Volatile.Write(ref _nextLog, Environment.TickCount64 + LogIntervalMs);
+                logger.RejectingConnections(name, max, DescriptorLimits.Detected.Total);
+            }
+
+            return false;
+        }
+
+        /// <summary>Releases a connection that will not be served.</summary>
+        public void Reject()
+        {
+            Release();
+            rejected.Add(1);
+        }
+
+        public void Release() => Interlocked.Decrement(ref _open);
+    }
+
+    private sealed class LimitedListener(IConnectionListener listener, Func<ConnectionContext, bool> admit) : IConnectionListener
+    {
+        public EndPoint EndPoint => listener.EndPoint;
+
+        public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
+        {
+            while (await listener.AcceptAsync(cancellationToken) is { } connection)
+            {
+                if (admit(connection))
+                {
+                    return connection;
+                }
+
+                connection.Abort();
+                await connection.DisposeAsync();
+            }
+
+            return null;
+        }
+
+        public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => listener.UnbindAsync(cancellationToken);
+
+        public ValueTask DisposeAsync() => listener.DisposeAsync();
+    }
+}

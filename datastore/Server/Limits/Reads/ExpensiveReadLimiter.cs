@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Server.Limits.Reads;
+
+/// <summary>
+/// Runs expensive reads on dedicated threads and limits their concurrency. If these reads ran on the thread pool, a few clients could delay
+/// all other requests, including health checks and peer traffic.
+/// </summary>
+/// <param name="scansMax">The number of concurrent scans that fit into memory.</param>
+/// <param name="getCommitIndex">Shows whether there are writes, for which the reads then leave one core.</param>
+internal sealed class ExpensiveReadLimiter(int scansMax, Func<ulong> getCommitIndex, TimeProvider time)
+{
+    /// <summary>
+    /// The maximum number of concurrent expensive reads. Several are allowed per core, so that a single long-running read cannot block the
+    /// rest.
+    /// </summary>
+    public static readonly int ReadsMax = 4 * Environment.ProcessorCount;
+
+    /// <summary>The most further threads for one read. More would read faster than one connection can send.</summary>
+    private const int HelpersMax = 3;
+
+    /// <summary>The cores that such threads leave while there are other clients: one for these, and one for sending.</summary>
+    private const int ReservedCores = 2;
+
+    /// <summary>After this time, a read no longer keeps the next one from starting.</summary>
+    private static readonly TimeSpan CoreTimeMax = TimeSpan.FromMilliseconds(200);
+
+    private static readonly TimeSpan RecentTime = TimeSpan.FromSeconds(1);
+
+    private readonly WeightedTurns _slots = new(Math.Min(ReadsMax, scansMax));
+    private readonly WeightedTurns _cores = new(Math.Max(1, Environment.ProcessorCount - 1));
+    private readonly Lock _lock = new();
+    private int _threads;
+    private ulong _commitIndex;
+    private long? _committedAt;
+
+    /// <summary>Runs the read as soon as a slot is free and it is the user's turn.</summary>
+    /// <exception cref="OperationCanceledException">The client canceled the call while the read was queued.</exception>
+    public async Task<T> RunAsync<T>(string user, Func<T> read, CancellationToken cancellation)
+    {
+        using var slot = await _slots.TakeAsync(user, cost: 1, cancellation);
+        Task<T> running;
+        using (HasRecentWrites() ? await _cores.TakeAsync(user, cost: 1, cancellation) : default)
+        {
+            running = StartThread(read);
+            await ((Task)running).WaitAsync(CoreTimeMax, time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return await running;
+    }
+
+    /// <summary>Runs the steps of a read on its own thread, and on further ones for as long as cores are spare.</summary>
+    /// <param name="onProgress">Called on the read's own thread after each step. It can throw to cancel the read.</param>
+    public void Share(int count, Action<int> step, Action onProgress, Func<bool> hasOtherClients)
+    {
+        var (taken, hasWrites) = (0, HasRecentWrites());
+        var helperCount = Math.Clamp(Math.Min(SpareCores(), count - 1), 0, HelpersMax);
+        Task[] helpers = [.. Enumerable.Range(0, helperCount).Select(_ => StartThread(Help))];
+        try
+        {
+            while (TryStep())
+            {
+                onProgress();
+            }
+        }
+        finally
+        {
+            // The steps use a view that the caller closes next.
+            Volatile.Write(ref taken, count);
+            Task.WhenAll(helpers).GetAwaiter().GetResult();
+        }
+
+        int SpareCores() => Environment.ProcessorCount - Volatile.Read(ref _threads) - (hasWrites || hasOtherClients() ? ReservedCores : 0);
+
+        bool Help()
+        {
+            var hasSteps = true;
+            while (hasSteps && SpareCores() >= 0)
+            {
+                hasSteps = TryStep();
+            }
+
+            return hasSteps;
+        }
+
+        bool TryStep()
+        {
+            var number = Interlocked.Increment(ref taken) - 1;
+            if (number < count)
+            {
+                step(number);
+            }
+
+            return number < count;
+        }
+    }
+
+    private Task<T> StartThread<T>(Func<T> work)
+    {
+        Interlocked.Increment(ref _threads);
+        return Task.Factory.StartNew(Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        T Run()
+        {
+            try
+            {
+                return work();
+            }
+            finally
+            {
+                Interlocked.Decrement(ref _threads);
+            }
+        }
+    }
+
+    private bool HasRecentWrites()
+    {
+        lock (_lock)
+        {
+            if (getCommitIndex() is var index && index != _commitIndex)
+            {
+                (_commitIndex, _committedAt) = (index, time.GetTimestamp());
+            }
+
+            return _committedAt is { } committed && time.GetElapsedTime(committed) < RecentTime;
+        }
+    }
+}

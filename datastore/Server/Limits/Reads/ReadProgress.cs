@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Core;
+using Raft.KeyValue.Ports;
+using Raft.Server.Limits.Responses;
+
+namespace Raft.Server.Limits.Reads;
+
+/// <summary>Tracks the cost of a running read and reserves memory as its response grows.</summary>
+internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, TimeProvider time, bool isExpensive) : IReadObserver
+{
+    /// <summary>Estimated memory overhead per key-value pair, in bytes.</summary>
+    public const int PartOverheadBytes = 128;
+
+    /// <summary>The limits for a cheap read. A read within these limits takes up to about two milliseconds.</summary>
+    private const int CheapPartsMax = 2_000;
+    private const int CheapBytesMax = 4 * 1024 * 1024;
+
+    /// <summary>
+    /// Maximum number of key-value pairs in a response. Each pair consists of several objects, and with 14 million pairs, the garbage
+    /// collector paused the member for a second.
+    /// </summary>
+    private const int PartsMax = 2_000_000;
+
+    /// <summary>
+    /// Extra memory added to each reservation, in bytes, so that a growing response does not have to reserve memory for every part.
+    /// </summary>
+    private const int StepBytes = 256 * 1024;
+
+    /// <summary>
+    /// Maximum duration of a read. An open view prevents the store from purging deleted entries, and these entries slow down writes.
+    /// </summary>
+    private static readonly TimeSpan DurationMax = TimeSpan.FromSeconds(30);
+
+    private readonly CancellationToken _aborted = context.RequestAborted;
+    private int? _copies;
+    private int _parts;
+    private long _bytes;
+    private ResponseReservation? _reservation;
+
+    /// <summary>The time of the first progress report of the current attempt. Waiting in a queue does not count.</summary>
+    private long? _started;
+
+    /// <summary>The memory that the call had already reserved before this read started, in bytes.</summary>
+    private long _earlierBytes;
+
+    /// <summary>Whether the read has exceeded the limits of a cheap read.</summary>
+    public bool IsExpensive { get; private set; } = isExpensive;
+
+    /// <summary>Whether the memory is for the index of a list. It is held for as long as the list takes, so it is never short.</summary>
+    public bool IsIndex { get; set; }
+
+    private long NeededBytes => _bytes * (_copies ??= ResponseBudget.GetCopies(context));
+
+    private bool IsShort => !IsIndex && _bytes + (_earlierBytes / (_copies ?? 1)) <= budget.ShortBytesMax;
+
+    private long ReservedBytes => _reservation is null ? 0 : _reservation.ReadBytes - _earlierBytes;
+
+    /// <summary>Whether a response of this size can be produced on the thread pool.</summary>
+    public static bool IsCheap(int parts, long bytes) => parts < CheapPartsMax && bytes <= CheapBytesMax;
+
+    /// <summary>Moves a long read to the background, and ends it there after its time limit.</summary>
+    /// <inheritdoc cref="OnPart" path="/exception"/>
+    public void OnWork()
+    {
+        ContinueAsExpensive();
+        if (time.GetElapsedTime(_started ??= time.GetTimestamp()) > DurationMax)
+        {
+            throw new RpcException(LimitErrors.ReadTooSlow((int)DurationMax.TotalSeconds));
+        }
+    }
+
+    /// <summary>Reserves memory for the next part of the response.</summary>
+    /// <exception cref="ExpensiveReadException">The read must run in the background.</exception>
+    /// <exception cref="BudgetExceededException">There is not enough memory for the response.</exception>
+    /// <exception cref="RpcException">
+    /// RESOURCE_EXHAUSTED: the read exceeds its time limit, or the response would be too large even if no other call needed memory.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
+    public void OnPart(int bytes)
+    {
+        if (IsExpensive || !IsCheap(_parts, _bytes))
+        {
+            ContinueAsExpensive();
+        }
+
+        if (++_parts > PartsMax)
+        {
+            throw new RpcException(LimitErrors.TooManyPairs(PartsMax));
+        }
+
+        _bytes += bytes + PartOverheadBytes;
+        if (_bytes < ResponseBudget.SmallBytes)
+        {
+            return;
+        }
+
+        var needed = NeededBytes;
+        if (needed > budget.SingleBytesMax)
+        {
+            throw new RpcException(LimitErrors.ResponseTooLarge(budget.SingleBytesMax));
+        }
+
+        if (needed >= ResponseBudget.LargeBytes && needed > ReservedBytes
+            && !GetReservation().TryReserve(needed - ReservedBytes + StepBytes, IsShort))
+        {
+            throw new BudgetExceededException();
+        }
+    }
+
+    /// <summary>Releases the unused part of the reservation.</summary>
+    public void Complete() => _reservation?.Release(ReservedBytes - (NeededBytes < ResponseBudget.LargeBytes ? 0 : NeededBytes));
+
+    /// <summary>Discards the partial response and releases its memory.</summary>
+    public void Restart()
+    {
+        (_bytes, _parts, _started) = (0, 0, null);
+        _reservation?.Release(ReservedBytes);
+    }
+
+    /// <summary>
+    /// Discards the partial response, then waits until enough memory can be reserved for a retry: 1.5 times the amount that the read has
+    /// needed so far.
+    /// </summary>
+    /// <inheritdoc cref="ResponseBudget.AwaitTurnAsync" path="/exception"/>
+    public Task RestartWithReservationAsync()
+    {
+        var (bytes, memory) = (NeededBytes + (NeededBytes / 2), GetReservation().ForRead(IsShort));
+        Restart();
+        return budget.AwaitTurnAsync(context, memory, bytes);
+    }
+
+    private void ContinueAsExpensive()
+    {
+        if (!IsExpensive)
+        {
+            IsExpensive = true;
+            throw new ExpensiveReadException();
+        }
+
+        _aborted.ThrowIfCancellationRequested();
+    }
+
+    private ResponseReservation GetReservation()
+    {
+        if (_reservation is null)
+        {
+            _reservation = budget.GetReservation(context);
+            _earlierBytes = _reservation.ReadBytes;
+        }
+
+        return _reservation;
+    }
+}
+
+/// <summary>Thrown when a read response does not fit into the <see cref="ResponseBudget"/>.</summary>
+internal sealed class BudgetExceededException : Exception;
+
+/// <summary>Thrown when a read turns out to be expensive and must be restarted in the background.</summary>
+internal sealed class ExpensiveReadException : Exception;

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Microsoft.AspNetCore.Http.Features;
+using Raft.Server.Calls;
+using Raft.Server.Options;
+using Raft.Server.Rpc;
+
+namespace Raft.Server.Limits.Requests;
+
+/// <summary>Enters each client call into the <see cref="CallerAccounts"/>, because even an idle call uses memory.</summary>
+/// <param name="findUser">Returns the user of a request without waiting, or null.</param>
+internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, string?> findUser)
+{
+    private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns whether a call is admitted. Dispose its place when it completes.</summary>
+    public bool TryStart(Call call, HttpContext context, out Place place)
+    {
+        place = default;
+        var (holder, isStream) = (call.Caller.Holder!, call.Policy.Has(MethodTraits.Lasting));
+        if ((isStream || holder.User is null) && findUser(context) is { } user)
+        {
+            if ((holder = ConnectionAccount.Identify(context, user)) is null)
+            {
+                return false;
+            }
+
+            call.Caller.Holder = holder;
+        }
+
+        if (call.Policy.Has(MethodTraits.Prepaid) && accounts.ConnectionsPrepay
+            && context.Features.GetRequiredFeature<ConnectionAccount>() is var connection && connection.TryOccupy(RoomFor(isStream)))
+        {
+            place = new(holder, isStream, connection);
+        }
+        else if (isStream ? accounts.MayStartStream(holder) : accounts.MayStartShortCall(holder))
+        {
+            place = new(holder, isStream);
+        }
+        else
+        {
+            return false;
+        }
+
+        place.Charge(1);
+        return true;
+    }
+
+    /// <summary>Delays the error of a watch stream, because etcd's client tries again within 100 ms. The delay needs memory too.</summary>
+    public static async Task PauseRefusedWatchAsync(HttpContext context)
+    {
+        var connection = context.Features.GetRequiredFeature<ConnectionAccount>();
+        if (connection.TryOccupy(ConnectionRoom.Refusal))
+        {
+            await Task.Delay(RefusalPause, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            connection.Vacate(ConnectionRoom.Refusal);
+        }
+    }
+
+    private static ConnectionRoom RoomFor(bool isStream) => isStream ? ConnectionRoom.WatchStream : ConnectionRoom.RenewalStream;
+
+    /// <summary>The resources of an open call. The default value holds none.</summary>
+    /// <param name="payer">The connection, if the call uses its room.</param>
+    public readonly struct Place(Holder? holder, bool isStream, ConnectionAccount? payer = null) : IDisposable
+    {
+        public void Dispose()
+        {
+            Charge(-1);
+            payer?.Vacate(RoomFor(isStream));
+        }
+
+        internal void Charge(int sign)
+        {
+            if (payer is not null)
+            {
+                holder?.Add(isStream ? Resource.PrepaidStreams : Resource.PrepaidShortCalls, sign);
+                return;
+            }
+
+            holder?.Add(isStream ? Resource.Streams : Resource.ShortCalls, sign);
+            if (isStream)
+            {
+                holder?.Add(Resource.Bytes, sign * MemoryLimits.CallBytes);
+            }
+        }
+    }
+}
