@@ -135,6 +135,9 @@ public sealed class ConsensusModule
     /// <summary>The <see cref="Room"/> that a quorum has, as the leader has last measured it. Null before the first report.</summary>
     public long? QuorumRoom => _raft.Health.QuorumRoom;
 
+    /// <summary>On a leader, the size of the uncommitted entries. <see cref="ConsensusOptions.UncommittedBytesMax"/> limits it.</summary>
+    public long UncommittedBytes => _raft.LeaderState?.UncommittedBytes ?? 0;
+
     /// <summary>Whether commits are held up while the leader writes to its log, according to its latest report.</summary>
     public bool IsLeaderWaitingForDisk => _raft.Health.IsLeaderWaitingForDisk;
 

@@ -159,6 +159,10 @@ internal sealed class EventLoop
     /// <inheritdoc cref="Node.HasQueue"/>
     public bool HasQueue => _intake.Limiter.PendingRequests > LightLoadMax || _applyQueue.LastBatchSize > LightLoadMax;
 
+    /// <inheritdoc cref="Node.Backlog"/>
+    public (long Requests, long Bytes, long UncommittedBytes) Backlog =>
+        (_intake.Limiter.PendingRequests, _intake.Limiter.PendingBytes, Consensus.UncommittedBytes);
+
     // ---- Iterations ----
 
     /// <summary>Runs one iteration.</summary>

@@ -57,6 +57,9 @@ public sealed class Node
     /// <summary>Whether more than two requests are pending on this member, or the latest batch had more than two entries.</summary>
     public bool HasQueue => _loop.HasQueue;
 
+    /// <summary>The pending requests, their size, and the size of a leader's uncommitted entries. These are read without a lock.</summary>
+    public (long Requests, long Bytes, long UncommittedBytes) Backlog => _loop.Backlog;
+
     /// <summary>Whether no requests are queuing, and no history compaction is running.</summary>
     public bool IsLightlyLoaded => _loop.IsLightlyLoaded;
 

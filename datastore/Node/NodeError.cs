@@ -66,8 +66,14 @@ public sealed record NodeError(NodeErrorKind Kind, string Message)
     /// <summary>Too few voters are active for a membership change.</summary>
     public static readonly NodeError Unhealthy = Unavailable("unhealthy cluster");
 
-    /// <summary>There are too many pending requests.</summary>
+    /// <summary>The leader has too many uncommitted entries, or has refused a forwarded request for its own load.</summary>
     public static readonly NodeError TooManyRequests = new(NodeErrorKind.ResourceExhausted, "etcdserver: too many requests");
+
+    /// <summary>This member has too many pending requests.</summary>
+    public static readonly NodeError TooManyPendingRequests = TooManyRequests with { Cause = nameof(NodeOptions.PendingRequestsMax) };
+
+    /// <summary>The pending requests of this member are too large.</summary>
+    public static readonly NodeError TooManyPendingBytes = TooManyRequests with { Cause = nameof(NodeOptions.PendingBytesMax) };
 
     /// <summary>Only the leader can process the request.</summary>
     public static readonly NodeError NotLeader = Precondition("not leader");
@@ -103,6 +109,12 @@ public sealed record NodeError(NodeErrorKind Kind, string Message)
 
     public static readonly NodeError ClusterVersionTooLow = new(
         NodeErrorKind.FailedPrecondition, "raftserver: the request needs a higher cluster version; complete the upgrade of all members");
+
+    /// <summary>Whether this is one of the three errors that clients see as <see cref="TooManyRequests"/>.</summary>
+    public bool IsOverload => Message == TooManyRequests.Message;
+
+    /// <summary>Distinguishes errors that have the same message. It does not leave the member.</summary>
+    private string? Cause { get; init; }
 
     /// <summary>The leader cannot return the response to the follower. The request may have taken effect.</summary>
     public static NodeError ResponseLost(string reason) =>

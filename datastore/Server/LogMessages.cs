@@ -192,16 +192,11 @@ internal static partial class LogMessages
     public static partial void StoreDamaged(this ILogger logger, string cause);
 
     [LoggerMessage(
-        97, LogLevel.Warning,
-        "Rejecting {Listener} connections, because {Max} are open. The limit follows the {Descriptors} file descriptors of this process. "
-        + "Find the program that leaks connections, or raise the descriptor limit")]
-    public static partial void RejectingConnections(this ILogger logger, string listener, long max, long descriptors);
-
-    [LoggerMessage(
         109, LogLevel.Warning,
-        "Refusing further {Things} of {Caller}. The largest holders are: {Largest}. If none of them leaks, give this member "
-        + "more memory or file descriptors")]
-    public static partial void RefusingCaller(this ILogger logger, string things, string caller, string largest);
+        "The limit {Limit} has refused {Caller}. {State}. {Remedy} The largest holders of memory are: {Largest}. {Omitted} earlier "
+        + "refusals were not logged")]
+    public static partial void LimitRefused(
+        this ILogger logger, string limit, string caller, string state, string remedy, string largest, int omitted);
 
     [LoggerMessage(100, LogLevel.Warning, "{Notice}")]
     public static partial void SettingNotice(this ILogger logger, string notice);
@@ -219,10 +214,11 @@ internal static partial class LogMessages
     [LoggerMessage(
         105, LogLevel.Warning,
         "Slow request: {Method} by {Client} for key '{Key}' took {TotalMs} ms (queued {QueuedMs}, consensus {ConsensusMs}, reading "
-        + "{ReadingMs}), with a response of {ResponseBytes} bytes; {Omitted} earlier ones were not logged")]
+        + "{ReadingMs}), with a response of {ResponseBytes} bytes, and waited {WaitedMs} ms at the limit {Limit}; {Omitted} earlier "
+        + "ones were not logged")]
     public static partial void SlowRequest(
         this ILogger logger, string method, string client, string key, long totalMs, long queuedMs, long consensusMs, long readingMs,
-        long responseBytes, int omitted);
+        long responseBytes, long waitedMs, string limit, int omitted);
 
     [LoggerMessage(
         106, LogLevel.Warning,

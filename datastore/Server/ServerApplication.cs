@@ -102,10 +102,12 @@ internal static class ServerApplication
         services.AddSingleton(provider =>
         {
             var writes = new Lazy<WriteGate>(provider.GetRequiredService<WriteGate>); // the gate needs the accounts too
-            return new CallerAccounts(
-                options, DescriptorLimits.Detected.ClientConnections, () => writes.Value.Waiting, TimeProvider.System,
-                provider.GetRequiredService<ILogger<CallerAccounts>>());
+            return new CallerAccounts(provider.GetRequiredService<LimitTable>(), options, () => writes.Value.Waiting);
         });
+        services.AddSingleton(new LimitTable(options));
+        services.AddSingleton<LimitLog>();
+        services.AddSingleton<LimitMetrics>();
+        services.AddSingleton<MemoryLoan>();
         services.AddSingleton(static provider =>
         {
             var (callers, host) = (provider.GetRequiredService<CallerAuthenticator>(), provider.GetRequiredService<MemberHost>());
@@ -114,17 +116,13 @@ internal static class ServerApplication
         services.AddSingleton<RequestBudget>();
         services.AddSingleton<MetadataAdmission>();
         services.AddSingleton(provider =>
-        {
-            var accounts = provider.GetRequiredService<CallerAccounts>();
-            return new ResponseBudget(
-                TimeProvider.System, options.Memory.ResponseBytes, options.Memory.SingleResponseBytes, () => accounts.KeptResponsePart);
-        });
+            new ResponseBudget(TimeProvider.System, options.Memory.ResponseBytes, provider.GetRequiredService<MemoryLoan>().GetKeptResponsePart));
         services.AddSingleton(provider =>
         {
             var host = provider.GetRequiredService<MemberHost>();
             return new ReadScheduler(
-                provider.GetRequiredService<ResponseBudget>(), TimeProvider.System, options.Memory.Scans,
-                () => host.Running?.Node.Status.Consensus.Commit.Value ?? 0);
+                provider.GetRequiredService<LimitTable>(), provider.GetRequiredService<ResponseBudget>(), TimeProvider.System,
+                options.Memory.Scans, () => host.Running?.Node.Status.Consensus.Commit.Value ?? 0);
         });
         services.AddSingleton<WriteMeter>();
         services.AddSingleton<WriteGate>();
@@ -141,7 +139,7 @@ internal static class ServerApplication
         services.AddSingleton<SocketTransportFactory>();
         services.AddSingleton<ConnectionLimiter>();
         services.AddSingleton<IConnectionListenerFactory>(static provider => provider.GetRequiredService<ConnectionLimiter>());
-        services.AddSingleton(new HandshakeTurns());
+        services.AddSingleton<HandshakeTurns>();
         services.AddSingleton<ClientRedirection>();
         services.AddHostedService(static provider => provider.GetRequiredService<ClientRedirection>());
         services.AddSingleton<ErrorConverter>();

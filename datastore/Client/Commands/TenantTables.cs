@@ -34,6 +34,8 @@ public static class TenantTables
                 BytesPerSecond = same.Sum(static row => row.BytesPerSecond),
                 SecondsPerSecond = same.Sum(static row => row.SecondsPerSecond),
                 Watches = same.Sum(static row => row.Watches),
+                WaitedAt = FindBusiest(same, static row => row.WaitedAt),
+                RefusedBy = FindBusiest(same, static row => row.RefusedBy),
             };
 
         // A watch takes no request time, so its events count as the time for sending them at 100 MB/s.
@@ -58,11 +60,13 @@ public static class TenantTables
     public static string Format(LoadResponse load)
     {
         var rows = Table(
-            ["CLIENT", "METHOD", "PREFIX", "REQUESTS/S", "BYTES/S", "MS/S", "WATCHES"],
+            ["CLIENT", "METHOD", "PREFIX", "REQUESTS/S", "BYTES/S", "MS/S", "WATCHES", "LIMIT"],
             load.Rows.Select(static row => new[]
             {
                 KeyText.Of(row.Client), KeyText.Of(row.Method), Name(row.Prefix, "-"), Number(row.RequestsPerSecond, "0.0"),
                 Bytes((long)row.BytesPerSecond), Number(row.SecondsPerSecond * 1000, "0.0"), Number(row.Watches),
+                row.RefusedBy.Length > 0 ? $"{KeyText.Of(row.RefusedBy)} (refused)"
+                    : row.WaitedAt.Length > 0 ? KeyText.Of(row.WaitedAt) : "-",
             }));
         var holdings = Table(
             ["USER", "ADDRESS", "CONNECTIONS", "STREAMS", "CALLS", "WATCHES", "MEMORY"],
@@ -107,6 +111,9 @@ public static class TenantTables
         >= 1L << 10 => $"{Number(bytes / (double)(1L << 10), "0.#")} KiB",
         _ => $"{Number(bytes)} B",
     };
+
+    private static string FindBusiest(IEnumerable<LoadRow> rows, Func<LoadRow, string> getLimit) =>
+        rows.OrderByDescending(static row => row.SecondsPerSecond).Select(getLimit).FirstOrDefault(static limit => limit.Length > 0, "");
 
     private static string Describe(Quota? quota) => quota is null
         ? "-"

@@ -13,17 +13,19 @@ internal sealed class PendingRequestLimiter(int requestsMax, long bytesMax)
 
     public long PendingRequests => Volatile.Read(ref _requests);
 
+    public long PendingBytes => Volatile.Read(ref _bytes);
+
     /// <summary>
-    /// Admits a request, or returns false if it would exceed a limit. The size limit does not apply if no other request is pending.
+    /// Admits a request, or returns the error for the exceeded limit. The size limit does not apply if no other request is pending.
     /// </summary>
-    public bool TryAdmit(int bytes)
+    public NodeError? Admit(int bytes)
     {
         var requests = Interlocked.Increment(ref _requests);
         var total = Interlocked.Add(ref _bytes, bytes);
         if (requests <= requestsMax && (total <= bytesMax || requests == 1))
-            return true;
+            return null;
         Release(bytes);
-        return false;
+        return requests > requestsMax ? NodeError.TooManyPendingRequests : NodeError.TooManyPendingBytes;
     }
 
     public void Release(int bytes)

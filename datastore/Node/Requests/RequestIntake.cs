@@ -34,14 +34,14 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, Membership
     public T Submit<T>(T request)
         where T : PendingResponse
     {
-        if (Limiter.TryAdmit(request.Bytes))
+        if (Limiter.Admit(request.Bytes) is { } error)
         {
-            request.OnAdmitted();
-            inbox.Post(request);
+            request.RejectUnadmitted(error);
         }
         else
         {
-            request.RejectUnadmitted(NodeError.TooManyRequests);
+            request.OnAdmitted();
+            inbox.Post(request);
         }
 
         return request;

@@ -50,12 +50,6 @@ internal sealed class Call
     /// <summary>The stamp for the call's command, if the client uses a session.</summary>
     public SessionStamp? Session { get; set; }
 
-    /// <summary>The memory of a large request. The write gate takes it over if the request waits there.</summary>
-    public Reservation? RequestMemory { get; set; }
-
-    /// <summary>The memory of a large response, and of any JSON response.</summary>
-    public ResponseReservation? ResponseMemory { get; set; }
-
     /// <summary>Null until it has been decoded, and for a stream of requests.</summary>
     public IMessage? Request { get; set; }
 

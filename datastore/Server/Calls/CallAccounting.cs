@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Raft.Protocol;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 
@@ -14,19 +15,15 @@ internal sealed class CallAccounting(
 {
     private const int LoggedKeyBytesMax = 256;
 
-    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(1);
-
-    private readonly Lock _lock = new();
-    private long? _loggedAt;
-    private int _omitted;
+    private readonly LogThrottle _throttle = new(TimeSpan.FromSeconds(1), time);
 
     /// <param name="responseBytes">The size of a unary response.</param>
     public void Complete(Call call, MethodType type, TimeSpan duration, long responseBytes)
     {
         // The duration of a stream, a lock or a campaign depends on clients, so it does not measure load.
         var isTimed = type is MethodType.Unary or MethodType.ServerStreaming && !call.Policy.Has(MethodTraits.Lasting);
-        var (method, client, key) = (call.Policy, call.Caller.Name, call.Key);
-        load.Add(LoadKey.Of(client, method.Name, key), requests: 1, call.Bytes + responseBytes, isTimed ? duration : default);
+        var (method, client, key, limits) = (call.Policy, call.Caller.Name, call.Key, call.Caller.MetLimits);
+        load.Add(LoadKey.Of(client, method.Name, key), requests: 1, call.Bytes + responseBytes, isTimed ? duration : default, limits);
 
         var (queued, consensus) = (call.Phases[CallPhase.Queued].Time, call.Phases[CallPhase.Consensus].Time);
         var reading = call.Phases[CallPhase.Reading].Time;
@@ -36,31 +33,16 @@ internal sealed class CallAccounting(
         }
 
         if (isTimed && type == MethodType.Unary
-            && (Exceeds(duration, options.SlowRequest) || Exceeds(consensus + reading, options.SlowApply)) && TakeLogTurn() is { } omitted)
+            && (Exceeds(duration, options.SlowRequest) || Exceeds(consensus + reading, options.SlowApply))
+            && _throttle.TryPass() is { } omitted)
         {
             logger.SlowRequest(
                 method.Name, KeyText.Of(client), KeyText.Of(key.Span[..Math.Min(key.Length, LoggedKeyBytesMax)]), Ms(duration), Ms(queued),
-                Ms(consensus), Ms(reading), responseBytes, omitted);
+                Ms(consensus), Ms(reading), responseBytes, Ms(limits?.Waited ?? default), limits?.WaitedAt?.Name ?? "-", omitted);
         }
 
         static bool Exceeds(TimeSpan time, TimeSpan limit) => limit > TimeSpan.Zero && time > limit;
 
         static long Ms(TimeSpan time) => (long)time.TotalMilliseconds;
-    }
-
-    /// <summary>Returns the number of slow requests since the last message, or null if this one must be omitted too.</summary>
-    private int? TakeLogTurn()
-    {
-        lock (_lock)
-        {
-            if (_loggedAt is { } last && time.GetElapsedTime(last) < LogInterval)
-            {
-                _omitted++;
-                return null;
-            }
-
-            (var omitted, _omitted, _loggedAt) = (_omitted, 0, time.GetTimestamp());
-            return omitted;
-        }
     }
 }

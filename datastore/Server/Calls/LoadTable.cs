@@ -4,6 +4,7 @@ using System.Collections.Concurrent;
 using Google.Protobuf;
 using Raft.KeyValue.Tenants;
 using Raft.Protocol.V1;
+using Raft.Server.Limits;
 
 namespace Raft.Server.Calls;
 
@@ -49,12 +50,16 @@ internal sealed class LoadTable(TimeProvider time)
     private volatile Period _current = new(time.GetTimestamp());
     private Period? _previous;
 
-    public void Add(LoadKey key, long requests, long bytes, TimeSpan duration)
+    public void Add(LoadKey key, long requests, long bytes, TimeSpan duration, CallLimits? limits = null)
     {
         var sums = GetPeriod().Find(key);
         Interlocked.Add(ref sums.Requests, requests);
         Interlocked.Add(ref sums.Bytes, bytes);
         Interlocked.Add(ref sums.Ticks, duration.Ticks);
+        if (limits is not null)
+        {
+            sums.AddLimits(limits.RefusedBy, limits.WaitedAt, limits.Waited);
+        }
     }
 
     public void AddWatches(LoadKey key, int change)
@@ -81,6 +86,7 @@ internal sealed class LoadTable(TimeProvider time)
                 total.Requests += sums.Requests;
                 total.Bytes += sums.Bytes;
                 total.Ticks += sums.Ticks;
+                total.AddLimits(sums.RefusedBy, sums.WaitedAt, sums.LongestWait);
             }
 
             foreach (var (key, watches) in _watches)
@@ -97,6 +103,8 @@ internal sealed class LoadTable(TimeProvider time)
                 BytesPerSecond = row.Value.Bytes / seconds,
                 SecondsPerSecond = TimeSpan.FromTicks(row.Value.Ticks).TotalSeconds / seconds,
                 Watches = row.Value.Watches,
+                WaitedAt = row.Value.WaitedAt?.Name ?? "",
+                RefusedBy = row.Value.RefusedBy?.Name ?? "",
             });
         }
     }
@@ -150,5 +158,18 @@ internal sealed class LoadTable(TimeProvider time)
         public long Bytes;
         public long Ticks;
         public long Watches;
+        public Limit? RefusedBy;
+        public Limit? WaitedAt;
+        public TimeSpan LongestWait;
+
+        /// <summary>It needs no lock, because the loser of a race would have named a limit that a call has met, too.</summary>
+        public void AddLimits(Limit? refusedBy, Limit? waitedAt, TimeSpan waited)
+        {
+            RefusedBy = refusedBy ?? RefusedBy;
+            if (waited > LongestWait)
+            {
+                (WaitedAt, LongestWait) = (waitedAt, waited);
+            }
+        }
     }
 }

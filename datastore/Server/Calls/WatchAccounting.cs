@@ -10,7 +10,7 @@ namespace Raft.Server.Calls;
 /// Enters the watches of a stream and their events into the <see cref="LoadTable"/> and the <see cref="CallerAccounts"/> while the stream
 /// is open.
 /// </summary>
-internal sealed class WatchAccounting(LoadTable load, CallerAccounts accounts, Caller caller) : IDisposable
+internal sealed class WatchAccounting(LoadTable load, CallerAccounts accounts, Limit watchesPerStream, Caller caller) : IDisposable
 {
     private readonly Holder? _holder = caller.Holder;
 
@@ -20,8 +20,15 @@ internal sealed class WatchAccounting(LoadTable load, CallerAccounts accounts, C
     private readonly Dictionary<long, LoadKey> _open = [];
     private LoadKey _last;
 
-    /// <summary>Whether the caller may have another watch.</summary>
-    public bool HasRoom => _holder is null || accounts.MayWatch(_holder);
+    public Caller Caller => caller;
+
+    /// <summary>Returns whether the caller may have another watch, and reports it if not.</summary>
+    public bool AdmitWatch()
+    {
+        var limit = _holder is null ? null : accounts.CheckWatch(_holder);
+        limit?.Refuse(caller);
+        return limit is null;
+    }
 
     public void OnCreateRequest(ByteString key)
     {
@@ -51,6 +58,7 @@ internal sealed class WatchAccounting(LoadTable load, CallerAccounts accounts, C
                 if (!message.IsCanceled && _open.TryAdd(message.WatchId, created))
                 {
                     load.AddWatches(created, 1);
+                    watchesPerStream.Allows(_open.Count); // the hub has enforced it
                 }
                 else
                 {

@@ -28,7 +28,7 @@ namespace Raft.Server.Coordination;
 /// <param name="ended">Canceled when the client cancels the call or this member stops.</param>
 internal sealed class CoordinationCall(
     RunningMember member, KvService kv, Lease.LeaseBase leases, WatchScheduler watches, CallerAuthenticator callers, CallAudit audit,
-    ServerCallContext context, CancellationToken ended)
+    ErrorConverter errors, ServerCallContext context, CancellationToken ended)
 {
     /// <summary>
     /// The TTL of the lease that the server grants if the client did not specify one, in seconds (as in etcd). This lease is not renewed.
@@ -69,7 +69,7 @@ internal sealed class CoordinationCall(
     {
         // A read barrier releases all waiting reads at once, so await it before entering the scheduler. The read itself needs no further
         // barrier.
-        await RpcErrors.RunAsync(context, member.Node.ReadBarrierAsync);
+        await errors.RunAsync(context, member.Node.ReadBarrierAsync);
         range.Serializable = true;
         var request = new TxnRequest { Compare = { conditions }, Success = { new RequestOp { RequestRange = range } } };
         return await watches.ReadAsync(() => kv.Txn(request, context), ended);

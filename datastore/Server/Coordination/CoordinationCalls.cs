@@ -16,19 +16,19 @@ namespace Raft.Server.Coordination;
 /// <summary>Runs lock and election calls, which can block while waiting for other clients.</summary>
 internal sealed class CoordinationCalls(
     MemberHost host, KvService kv, Lease.LeaseBase leases, WatchScheduler watches, CallerAuthenticator callers, ServerOptions options,
-    CallAudit audit)
+    CallAudit audit, ErrorConverter errors)
 {
     /// <summary>Runs a call until it completes or this member stops.</summary>
     /// <exception cref="RpcException">The request was rejected, or this member is shutting down.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
-    public Task<T> RunAsync<T>(ServerCallContext context, Func<CoordinationCall, Task<T>> body) => RpcErrors.RunAsync(context, async () =>
+    public Task<T> RunAsync<T>(ServerCallContext context, Func<CoordinationCall, Task<T>> body) => errors.RunAsync(context, async () =>
     {
         var member = host.Require();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopping);
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
-            return await body(new CoordinationCall(member, kv, leases, watches, callers, audit, context, ended.Token));
+            return await body(new CoordinationCall(member, kv, leases, watches, callers, audit, errors, context, ended.Token));
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {

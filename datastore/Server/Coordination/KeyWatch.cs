@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Limits;
 using Raft.Server.Limits.Responses;
@@ -32,8 +33,9 @@ internal sealed class KeyWatch : IAsyncDisposable
     /// <summary>Watches a key or a key range, starting at the given revision.</summary>
     public ValueTask AddAsync(
         ByteString key, ByteString rangeEnd, long fromRevision, params WatchCreateRequest.Types.FilterType[] filters) =>
-        _scheduler.CallHubAsync(
-            () => _stream.Create(new() { Key = key, RangeEnd = rangeEnd, StartRevision = fromRevision, Filters = { filters } }));
+        _scheduler.CreateWatcherAsync(
+            _stream, new() { Key = key, RangeEnd = rangeEnd, StartRevision = fromRevision, Filters = { filters } },
+            Call.Of(_context).Caller);
 
     /// <summary>
     /// Returns the next change, or null if the changes were compacted before they were read. The caller must then read the keys again.

@@ -95,6 +95,8 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
     private void End(Call call, HttpContext context, MethodMetrics? metrics)
     {
         MalformedRequests.CorrectStatus(context);
+        if (call.Caller.MetLimits?.RefusedBy is { } limit && GrpcStatus.FieldsOf(context) is { IsReadOnly: false } fields)
+            fields[CallLimits.TrailerName] = limit.Name;
         reports.End(call, context, metrics);
     }
 }

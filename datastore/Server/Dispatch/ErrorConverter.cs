@@ -5,12 +5,14 @@ using Raft.Node;
 using Raft.Node.Ports;
 using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
 using Raft.Server.Rpc;
+using Raft.Serving.Watching;
 
 namespace Raft.Server.Dispatch;
 
 /// <summary>Converts exceptions thrown by a call to gRPC statuses, and logs those that indicate a bug.</summary>
-internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> logger)
+internal sealed class ErrorConverter(MemberHost host, LimitTable limits, ILogger<ErrorConverter> logger)
 {
     /// <param name="error">Any exception except an <see cref="RpcException"/>.</param>
     public RpcException Convert(Exception error, ServerCallContext context) =>
@@ -20,8 +22,36 @@ internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> lo
     public RpcException Convert(Exception error, HttpContext context) =>
         Convert(error, context, context.Request.Path.Value!, isCanceled: false);
 
+    /// <summary>Runs a request, and converts only its rejections.</summary>
+    public async Task<T> RunAsync<T>(ServerCallContext context, Func<Task<T>> request)
+    {
+        try
+        {
+            return await request();
+        }
+        catch (Exception error) when (FromRejection(error, context.GetHttpContext()) is { } status)
+        {
+            throw status;
+        }
+    }
+
     /// <summary>At a deadline, gRPC completes the response before it cancels the call, so a write in between fails in odd ways.</summary>
     private static bool HasLeft(HttpContext context) => context.RequestAborted.IsCancellationRequested || Call.Of(context).Deadline.HasLeft;
+
+    /// <summary>The node and the watch hub enforce their own limits, so their refusals are reported here.</summary>
+    private RpcException? FromRejection(Exception error, HttpContext context)
+    {
+        var limit = error switch
+        {
+            RequestRejectedException { Error: var cause } when cause == NodeError.TooManyPendingRequests => limits.PendingRequests,
+            RequestRejectedException { Error: var cause } when cause == NodeError.TooManyPendingBytes => limits.PendingRequestMemory,
+            RequestRejectedException { Error.IsOverload: true } => limits.LeaderBacklog,
+            WatchOverloadException => limits.UnsentEvents,
+            _ => null,
+        };
+        limit?.Refuse(Call.Of(context).Caller);
+        return RpcErrors.FromRejection(error, context);
+    }
 
     private RpcException Convert(Exception error, HttpContext context, string method, bool isCanceled)
     {
@@ -33,7 +63,7 @@ internal sealed class ErrorConverter(MemberHost host, ILogger<ErrorConverter> lo
                 new Status(StatusCode.DataLoss, $"{cause.Message}; the write may have taken effect on the other members"));
         }
 
-        if (RpcErrors.FromRejection(error, context) is { } rejection)
+        if (FromRejection(error, context) is { } rejection)
         {
             return rejection;
         }

@@ -9,6 +9,7 @@ using Grpc.Core;
 using Raft.Server.Calls;
 using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
 using Raft.Server.Limits.Reads;
 using Raft.Server.Limits.Requests;
 using Raft.Server.Limits.Responses;
@@ -112,7 +113,7 @@ internal static class GatewayEndpoints
                 context.RequestServices.GetRequiredService<CallReports>().Reject(call, context, metrics: null, new(error.StatusCode, ""));
             }
 
-            if (body.Rejection.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Unavailable
+            if (body.Rejection.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Unavailable or StatusCode.Cancelled
                 && HttpProtocol.IsHttp11(context.Request.Protocol) && !context.Response.HasStarted)
             {
                 await FailAndCloseAsync(context, method, error.Status);
@@ -268,6 +269,7 @@ internal static class GatewayEndpoints
         if (!context.Response.HasStarted)
         {
             context.Response.StatusCode = (int)httpStatus;
+            context.Response.Headers[CallLimits.TrailerName] = Call.Of(context).Caller.MetLimits?.RefusedBy?.Name;
         }
 
         if (!method.IsServerStreaming)

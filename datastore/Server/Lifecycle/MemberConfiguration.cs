@@ -3,7 +3,9 @@
 using System.Security.Cryptography;
 using Raft.Consensus;
 using Raft.Node;
+using Raft.Server.Limits;
 using Raft.Server.Options;
+using Raft.Server.Pacing;
 using Raft.Serving.Watching;
 using Raft.Storage;
 using Raft.Storage.Log;
@@ -48,7 +50,7 @@ internal static class MemberConfiguration
     public static LogOptions CreateLogOptions(ServerOptions options) =>
         new() { SegmentBytes = GetLogBytes(options) >> 20 << 20, KeepsSpare = true };
 
-    public static NodeOptions CreateNodeOptions(ServerOptions options, MemberIdentity identity) => new()
+    public static NodeOptions CreateNodeOptions(ServerOptions options, LimitTable limits, MemberIdentity identity) => new()
     {
         Consensus = new ConsensusOptions
         {
@@ -57,7 +59,7 @@ internal static class MemberConfiguration
             ElectionTicks = options.ElectionTicks,
             SlowResignationPauseTicks = (int)(TimeSpan.FromMinutes(10) / options.HeartbeatInterval),
             AppendBytesInFlightMax = Math.Max(8L << 20, 2 * options.Memory.LogBytes),
-            UncommittedBytesMax = Math.Max(2 * options.Memory.RequestBytes, 2L * options.MaxRequestBytes),
+            UncommittedBytesMax = limits.LeaderBacklog.Capacity,
         },
         JoinedMembers = identity.FormedCluster ? [] : InitialIdentity.GetMembers(identity),
         LearnersMax = options.MaxLearners,
@@ -68,7 +70,8 @@ internal static class MemberConfiguration
         TickMs = (long)options.HeartbeatInterval.TotalMilliseconds,
         UnixTimeMs = () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
         VersionCacheBytes = options.Memory.VersionCacheBytes,
-        PendingBytesMax = options.Memory.RequestBytes * 3 / 2,
+        PendingRequestsMax = (int)limits.PendingRequests.Capacity,
+        PendingBytesMax = limits.PendingRequestMemory.Capacity,
         WriteBytesMax = options.Memory.WriteBytes,
         GetMemoryForWrite = MemoryLimits.GetTotalForWrite,
         SnapshotBytes = GetLogBytes(options),
@@ -78,15 +81,28 @@ internal static class MemberConfiguration
         CatchUpEntries = Math.Min(CatchUpEntriesMax, options.SnapshotCount),
         Watching = new WatchLimits
         {
-            WatchersMax = options.WatchersMax,
-            WatchedBytesMax = options.Memory.WatchedKeyBytes,
-            ChannelWatchersMax = options.MaxWatchersPerStream,
-            QueuedBytesMax = options.Memory.UnsentEventBytes,
-            PublishedBytesMax = options.Memory.UnsentEventBytes / 2,
+            WatchersMax = (int)limits.Watches.Capacity,
+            WatchedBytesMax = limits.WatchedKeys.Capacity,
+            ChannelWatchersMax = (int)limits.WatchesPerStream.Capacity,
+            QueuedBytesMax = limits.UnsentEventMemory.Capacity,
+            PublishedBytesMax = limits.UnsentEventMemory.Capacity / 2,
             PreviousBytesMax = options.Memory.WriteBytes / 3,
-            QueuedEventsMax = options.Memory.UnsentEvents,
+            QueuedEventsMax = limits.UnsentEvents.Capacity,
         },
     };
+
+    /// <summary>Lets the limits that a member's components enforce report their use.</summary>
+    public static void ReportUse(LimitTable limits, Node.Node node, StorePace pace)
+    {
+        limits.PendingRequests.GetUsed = () => node.Backlog.Requests;
+        limits.PendingRequestMemory.GetUsed = () => node.Backlog.Bytes;
+        limits.LeaderBacklog.GetUsed = () => node.Backlog.UncommittedBytes;
+        limits.Watches.GetUsed = () => node.Watches.WatcherCount;
+        limits.WatchedKeys.GetUsed = () => node.Watches.WatchedBytes;
+        limits.UnsentEventMemory.GetUsed = () => node.Watches.QueuedBytes;
+        limits.UnsentEvents.GetUsed = () => node.Watches.PendingEvents;
+        limits.StoreWork.GetUsed = () => pace.UsedPercent;
+    }
 
     /// <summary>The log can be five times this size, which must be a small part of the volume.</summary>
     private static long GetLogBytes(ServerOptions options) =>

@@ -4,6 +4,7 @@ using Raft.Consensus;
 using Raft.Node;
 using Raft.Protocol.V1;
 using Raft.Server.Auditing;
+using Raft.Server.Limits;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 using Raft.Server.Tls;
@@ -24,7 +25,7 @@ namespace Raft.Server.Lifecycle;
 /// </remarks>
 internal sealed class MemberHost(
     ServerOptions options, PeerCertificates certificates, PeerEndpoint endpoint, IHostApplicationLifetime lifetime, TimeProvider time,
-    AuditLog audit, ILoggerFactory loggers)
+    AuditLog audit, LimitTable limits, ILoggerFactory loggers)
     : IAsyncDisposable
 {
     /// <summary>
@@ -258,7 +259,8 @@ internal sealed class MemberHost(
         }
 
         _member = await RunningMember.StartAsync(
-            options, CreatePeerOptions(), _directory!, endpoint, Fail, source => _removal.TrySetResult(source), audit, time, loggers);
+            options, CreatePeerOptions(), _directory!, endpoint, Fail, source => _removal.TrySetResult(source), audit, limits, time,
+            loggers);
         Volatile.Write(ref _running, _member);
         _retirement ??= RetireWhenRemovedAsync();
         if (IsRemoved)

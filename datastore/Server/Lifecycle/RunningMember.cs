@@ -6,6 +6,7 @@ using Raft.Node;
 using Raft.Protocol.V1;
 using Raft.Server.Auditing;
 using Raft.Server.BackgroundTasks;
+using Raft.Server.Limits;
 using Raft.Server.Options;
 using Raft.Server.Pacing;
 using Raft.Server.Space;
@@ -35,7 +36,7 @@ internal sealed class RunningMember : IAsyncDisposable
 
     private RunningMember(
         MemberIdentity identity, WriteAheadLog log, RocksStore store, PeerTransport transport, NodeLoop loop, Node.Node node,
-        SpaceWait spaceWait, ServerOptions options, TimeProvider time, ILoggerFactory loggers)
+        SpaceWait spaceWait, ServerOptions options, LimitTable limits, TimeProvider time, ILoggerFactory loggers)
     {
         (Identity, _log, Store, _transport, _loop, Node) = (identity, log, store, transport, loop, node);
         _logger = loggers.CreateLogger<RunningMember>();
@@ -43,7 +44,8 @@ internal sealed class RunningMember : IAsyncDisposable
         Fleet = new FleetQueue(
             static work => ThreadPool.UnsafeQueueUserWorkItem(static action => action(), work, preferLocal: false), time);
         var processors = Environment.ProcessorCount;
-        Pace = new StorePace(() => node.HasQueue || ThreadPool.PendingWorkItemCount > processors, processors, time);
+        Pace = new StorePace(() => node.HasQueue || ThreadPool.PendingWorkItemCount > processors, limits.StoreWork, time);
+        MemberConfiguration.ReportUse(limits, node, Pace);
         log.Synced = Pace.Delay.Add;
         Hashing = new StateHashing(node, store.Damage, Pace);
         _tasks = new BackgroundTaskRunner(time, _logger);
@@ -113,7 +115,7 @@ internal sealed class RunningMember : IAsyncDisposable
     /// <exception cref="CannotStartException">This member's data may be corrupt.</exception>
     public static async Task<RunningMember> StartAsync(
         ServerOptions options, PeerOptions connections, DataDirectory directory, PeerEndpoint endpoint, Action<Exception> failed,
-        Action<string> removed, AuditLog audit, TimeProvider time, ILoggerFactory loggers)
+        Action<string> removed, AuditLog audit, LimitTable limits, TimeProvider time, ILoggerFactory loggers)
     {
         var identity = directory.Identity!;
 
@@ -168,8 +170,8 @@ internal sealed class RunningMember : IAsyncDisposable
                 loggers.CreateLogger<RunningMember>().ClusterVersionApplied(directory.ClusterVersion, Protocol.ClusterVersion.Latest);
             },
         };
-        var node = new Node.Node(MemberConfiguration.CreateNodeOptions(options, identity), ports, recovered);
-        member = new RunningMember(identity, log, store, transport, loop, node, spaceWait, options, time, loggers);
+        var node = new Node.Node(MemberConfiguration.CreateNodeOptions(options, limits, identity), ports, recovered);
+        member = new RunningMember(identity, log, store, transport, loop, node, spaceWait, options, limits, time, loggers);
         member._logger.IdentityKnown(identity.MemberId, identity.ClusterId);
         if (identity.FormedCluster && node.Status.Consensus.Last == InitialState.Origin && node.Store.Revision > 1)
         {

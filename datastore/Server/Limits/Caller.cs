@@ -30,6 +30,11 @@ internal sealed class Caller(IFeatureCollection features)
         set;
     }
 
+    /// <summary>Null until the call holds or has met a limit.</summary>
+    public CallLimits? MetLimits { get; private set; }
+
+    public CallLimits Limits => MetLimits ??= new();
+
     /// <summary>The key under which the caller takes turns with others: its user, or else its connection.</summary>
     public string Key => User ?? _connection?.ConnectionId ?? "";
 

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Client.Commands;
-using Raft.Protocol;
 using Raft.Protocol.V1;
 using Raft.Server.Options;
 
@@ -11,53 +9,36 @@ namespace Raft.Server.Limits;
 /// Counts each caller's resources, and decides whether it may take more (see <see cref="Holder"/>). Nothing that is open is taken
 /// away. Thread-safe.
 /// </summary>
-/// <param name="waitingWrites">Writes that wait have their own limit, so that they cannot keep other calls out.</param>
-internal sealed class CallerAccounts(
-    ServerOptions options, long connectionsMax, Func<int> waitingWrites, TimeProvider time, ILogger<CallerAccounts> logger)
+internal sealed class CallerAccounts
 {
     /// <summary>Streams and connections leave one part in this many to short calls.</summary>
     private const int ReserveParts = 16;
 
     private const int ListedMax = 100;
-    private const int StreamBufferBytesMin = 4 * 1024, StreamBufferBytesMax = 64 * 1024;
-
-    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private readonly Holder _total = new(parent: null, multiple: 0);
     private readonly Dictionary<(string? User, string? Address), Holder> _holders = [];
-    private readonly long _callsMax = options.OpenCallsMax;
-    private readonly long _bytesMax = options.Memory.GetCallerBytes(options.OpenCallsMax);
-    private readonly long _watchesMax = options.WatchersMax;
-    private readonly long _streamBufferBytes = options.Memory.UnsentEventBytes / 2;
-    private long? _loggedAt;
+    private readonly LimitTable _limits;
+    private readonly Func<int> _waitingWrites;
 
-    /// <summary>The bytes that a stream may write ahead of its client. A client that stops reading holds them.</summary>
-    public int StreamBufferBytes =>
-        (int)Math.Clamp(_streamBufferBytes / Math.Max(1, CountStreams(_total)), StreamBufferBytesMin, StreamBufferBytesMax);
-
-    /// <summary>
-    /// The part of their memory that the responses to reads keep. They lend most of it to a fleet, because a response also fills the
-    /// buffers of its connection. If thousands of clients list at once, those hold several times as much.
-    /// </summary>
-    public double KeptResponsePart => Math.Max(1 / 8.0, KeptPart);
-
-    /// <summary>The part of its memory that the largest write keeps.</summary>
-    public double KeptWritePart => Math.Max(1 / 3.0, KeptPart);
+    public CallerAccounts(LimitTable limits, ServerOptions options, Func<int> waitingWrites)
+    {
+        (_limits, _waitingWrites, ConnectionsPrepay) = (limits, waitingWrites, options.OpenCallsMax >= options.Memory.OpenCalls);
+        limits.OpenCalls.GetUsed = () => _total[Resource.Streams] + ShortCalls;
+        limits.ConnectionMemory.GetUsed = () => LastingBytes + (ShortCalls * MemoryLimits.CallBytes);
+    }
 
     /// <summary>Whether connections set memory aside for calls. A lowered limit on calls applies to all of them.</summary>
-    public bool ConnectionsPrepay { get; } = options.OpenCallsMax >= options.Memory.OpenCalls;
+    public bool ConnectionsPrepay { get; }
 
-    /// <summary>Connections and streams own a third of their memory, and borrow the rest from other budgets.</summary>
-    private double KeptPart => Math.Min(1, 1.5 * (_bytesMax - _total[Resource.Bytes]) / _bytesMax);
+    /// <summary>The memory of all connections and streams.</summary>
+    public long LastingBytes => _total[Resource.Bytes];
 
-    private long ShortCalls => Math.Max(0, _total[Resource.ShortCalls] - waitingWrites());
+    public long Streams => CountStreams(_total);
 
-    private long FreeCalls => _callsMax - _total[Resource.Streams] - ShortCalls;
-
-    private long FreeBytes => _bytesMax - _total[Resource.Bytes] - (ShortCalls * MemoryLimits.CallBytes);
-
-    private long UnreservedBytes => FreeBytes - (_bytesMax / ReserveParts);
+    /// <summary>Writes that wait have their own limit, so that they cannot keep other calls out.</summary>
+    private long ShortCalls => Math.Max(0, _total[Resource.ShortCalls] - _waitingWrites());
 
     /// <summary>Returns a new holder for a user's share of one connection. Pass it to <see cref="Close"/> in the end.</summary>
     /// <param name="user">Null if the user is not known. The address is then judged by itself.</param>
@@ -85,25 +66,30 @@ internal sealed class CallerAccounts(
     }
 
     /// <summary>
-    /// Connections stop at half the usual multiple, so that the other clients at the same address can still open streams. That leaves a
-    /// reserve of descriptors too.
+    /// Returns the limit that refuses a further connection, or null. Connections stop at half the usual multiple, so that the other clients
+    /// at the same address can still open streams. That leaves a reserve of descriptors too.
     /// </summary>
-    public bool MayConnect(Holder holder) =>
-        (holder.MayTake(Resource.Bytes, UnreservedBytes / 2)
-            && holder.MayTake(Resource.Connections, connectionsMax - _total[Resource.Connections]))
-        || Refuse(holder, "connections");
+    public Limit? CheckConnection(Holder holder) =>
+        !holder.MayTake(Resource.Bytes, Unreserved(_limits.ConnectionMemory) / 2) ? _limits.ConnectionMemory
+        : !holder.MayTake(Resource.Connections, _limits.ClientConnections.Capacity - _total[Resource.Connections])
+            ? _limits.ClientConnections
+            : null;
 
-    public bool MayStartStream(Holder holder) =>
-        (holder.MayTake(Resource.Streams, FreeCalls - (_callsMax / ReserveParts)) && holder.MayTake(Resource.Bytes, UnreservedBytes))
-        || Refuse(holder, "streams");
+    public Limit? CheckStream(Holder holder) =>
+        !holder.MayTake(Resource.Streams, Unreserved(_limits.OpenCalls)) ? _limits.OpenCalls
+        : !holder.MayTake(Resource.Bytes, Unreserved(_limits.ConnectionMemory)) ? _limits.ConnectionMemory
+        : null;
 
     /// <summary>Only other short calls count against a caller, so that one with many streams can still read, write and renew.</summary>
-    public bool MayStartShortCall(Holder holder) =>
-        (Math.Min(FreeCalls, FreeBytes / MemoryLimits.CallBytes) is > 0 and var free && holder.MayTake(Resource.ShortCalls, free))
-        || Refuse(holder, "calls");
+    public Limit? CheckShortCall(Holder holder)
+    {
+        var (calls, callsInMemory) = (Free(_limits.OpenCalls), Free(_limits.ConnectionMemory) / MemoryLimits.CallBytes);
+        var (limit, free) = calls <= callsInMemory ? (_limits.OpenCalls, calls) : (_limits.ConnectionMemory, callsInMemory);
+        return free > 0 && holder.MayTake(Resource.ShortCalls, free) ? null : limit;
+    }
 
-    public bool MayWatch(Holder holder) =>
-        holder.MayTake(Resource.Watches, _watchesMax - _total[Resource.Watches]) || Refuse(holder, "watches");
+    public Limit? CheckWatch(Holder holder) =>
+        holder.MayTake(Resource.Watches, _limits.Watches.Capacity - _total[Resource.Watches]) ? null : _limits.Watches;
 
     /// <summary>Returns the addresses of each user that hold the most memory.</summary>
     public IReadOnlyList<Holding> Read()
@@ -114,6 +100,10 @@ internal sealed class CallerAccounts(
                 .Where(static holding => holding.Bytes > 0).OrderByDescending(static holding => holding.Bytes).Take(ListedMax)];
         }
     }
+
+    private static long Free(Limit limit) => limit.Capacity - limit.Used;
+
+    private static long Unreserved(Limit limit) => Free(limit) - (limit.Capacity / ReserveParts);
 
     private static long CountStreams(Holder holder) => holder[Resource.Streams] + holder[Resource.PrepaidStreams];
 
@@ -134,25 +124,5 @@ internal sealed class CallerAccounts(
         var holder = _holders.GetValueOrDefault((user, address)) ?? (_holders[(user, address)] = new(parent, multiple, user, address));
         holder.References++;
         return holder;
-    }
-
-    private bool Refuse(Holder holder, string things)
-    {
-        lock (_lock)
-        {
-            if (_loggedAt is { } last && time.GetElapsedTime(last) < LogInterval)
-            {
-                return false;
-            }
-
-            _loggedAt = time.GetTimestamp();
-        }
-
-        logger.RefusingCaller(things, Format(Describe(holder.Parent!)), string.Join("; ", Read().Take(3).Select(Format)));
-        return false;
-
-        static string Format(Holding one) =>
-            $"{(one.User.Length > 0 ? $"user {KeyText.Of(one.User)} at " : "")}{one.Address} with {one.Connections} connections, "
-            + $"{one.Streams} streams, {one.Calls} other calls and {one.Watches} watches ({TenantTables.Bytes(one.Bytes)})";
     }
 }

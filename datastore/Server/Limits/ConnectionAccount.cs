@@ -9,7 +9,7 @@ namespace Raft.Server.Limits;
 
 /// <summary>Each connection can hold one of each of these, regardless of the limits.</summary>
 [Flags]
-internal enum ConnectionRoom
+internal enum PrepaidCall
 {
     None = 0,
     WatchStream = 1,
@@ -32,7 +32,7 @@ internal sealed class ConnectionAccount : IDisposable
     private Dictionary<string, Holder>? _users;
     private volatile Holder _owner;
     private bool _isClosed;
-    private int _usedRoom;
+    private int _prepaidCalls;
 
     private ConnectionAccount(CallerAccounts accounts, Holder anonymous, int bytes)
     {
@@ -48,19 +48,20 @@ internal sealed class ConnectionAccount : IDisposable
     public static ConnectionAccount? TryOpen(CallerAccounts accounts, EndPoint? remote, int bytes)
     {
         var holder = accounts.Open(user: null, Caller.NameOf((remote as IPEndPoint)?.Address));
-        if (accounts.MayConnect(holder))
+        if (accounts.CheckConnection(holder) is not { } limit)
         {
             return new(accounts, holder, bytes + (accounts.ConnectionsPrepay ? MemoryLimits.PrepaidBytes : 0));
         }
 
+        limit.Refuse(user: null, holder.Address!);
         accounts.Close(holder);
         return null;
     }
 
     /// <summary>Returns the holder for the user of a call. If that is refused, it closes the connection and returns null.</summary>
-    public static Holder? Identify(HttpContext context, string user)
+    public static Holder? Identify(HttpContext context, Caller caller, string user)
     {
-        var holder = context.Features.GetRequiredFeature<ConnectionAccount>().Identify(user);
+        var holder = context.Features.GetRequiredFeature<ConnectionAccount>().Identify(caller, user);
         if (holder is null)
         {
             context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
@@ -70,7 +71,7 @@ internal sealed class ConnectionAccount : IDisposable
     }
 
     /// <summary>Returns the holder for a user's calls, or null if this is the first user, and must not have another connection.</summary>
-    public Holder? Identify(string user)
+    public Holder? Identify(Caller caller, string user)
     {
         lock (_lock)
         {
@@ -82,8 +83,10 @@ internal sealed class ConnectionAccount : IDisposable
             var holder = (_users ??= []).GetValueOrDefault(user) ?? (_users[user] = _accounts.Open(user, _anonymous.Address!));
             if (_owner == _anonymous)
             {
-                if (!_accounts.MayConnect(holder))
+                if (_accounts.CheckConnection(holder) is { } limit)
                 {
+                    caller.Limits.RefusedBy = limit;
+                    limit.Refuse(user, holder.Address!);
                     return null;
                 }
 
@@ -96,10 +99,10 @@ internal sealed class ConnectionAccount : IDisposable
         }
     }
 
-    /// <summary>Returns whether the room was free. If so, pass it to <see cref="Vacate"/> in the end.</summary>
-    public bool TryOccupy(ConnectionRoom room) => (Interlocked.Or(ref _usedRoom, (int)room) & (int)room) == 0;
+    /// <summary>Returns whether the connection had no such call. If so, pass it to <see cref="Vacate"/> in the end.</summary>
+    public bool TryOccupy(PrepaidCall kind) => (Interlocked.Or(ref _prepaidCalls, (int)kind) & (int)kind) == 0;
 
-    public void Vacate(ConnectionRoom room) => Interlocked.And(ref _usedRoom, ~(int)room);
+    public void Vacate(PrepaidCall kind) => Interlocked.And(ref _prepaidCalls, ~(int)kind);
 
     public void Dispose()
     {

@@ -13,7 +13,7 @@ internal enum Resource
     /// <summary>All other calls, including the streams that renew leases.</summary>
     ShortCalls,
 
-    /// <summary>Further streams, which use the room of their connection. They count towards no limit.</summary>
+    /// <summary>Further streams, for which their connection has paid. They count towards no limit.</summary>
     PrepaidStreams,
 
     /// <summary>The same for short calls.</summary>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
+using Raft.KeyValue;
 using Raft.Node;
 
 namespace Raft.Server.Limits;
@@ -33,13 +34,21 @@ internal static class LimitErrors
     public static readonly Status TooManyLogins = new(
         StatusCode.Unavailable, "raftserver: too many logins or other calls are pending; retry later");
 
+    /// <summary>Explains why a write that has fitted before no longer does; see <see cref="MemoryLoan"/>.</summary>
+    public static Status WriteTooLarge(StoreError error, long lentBytes) => new(
+        StatusCode.ResourceExhausted,
+        lentBytes >> 20 > 0 ? $"{error.Message} (client connections hold a further {lentBytes >> 20} MiB of this limit)" : error.Message);
+
+    public static Status RequestTooSlow(int bytesMin, long seconds) => new(
+        StatusCode.DeadlineExceeded, $"raftserver: the request is arriving too slowly: fewer than {bytesMin} bytes in {seconds} seconds");
+
     public static Status ResponseTooLarge(long bytesMax) => new(
         StatusCode.ResourceExhausted, $"raftserver: the response would need more than {bytesMax >> 20} MiB of memory; request fewer keys");
 
-    public static Status TooManyPairs(int pairsMax) => new(
+    public static Status TooManyPairs(long pairsMax) => new(
         StatusCode.ResourceExhausted, $"raftserver: the response would need more than {pairsMax} key-value pairs; request fewer keys");
 
-    public static Status ReadTooSlow(int secondsMax) => new(
+    public static Status ReadTooSlow(long secondsMax) => new(
         StatusCode.ResourceExhausted, $"raftserver: the read took more than {secondsMax} seconds; request fewer keys");
 
     /// <summary>

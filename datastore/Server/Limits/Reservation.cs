@@ -11,6 +11,8 @@ internal sealed class Reservation(MemoryBudget budget, Caller caller, Holder? ho
 
     private MemoryShare _client;
 
+    public Caller Caller => caller;
+
     /// <summary>The reserved memory in bytes.</summary>
     public long Bytes { get; private set; }
 

@@ -33,7 +33,7 @@ internal static class GrpcStatus
             : 0;
 
     /// <summary>The status is in the trailers, or in the headers if the response has no message.</summary>
-    private static IHeaderDictionary FieldsOf(HttpContext context) =>
+    public static IHeaderDictionary FieldsOf(HttpContext context) =>
         context.Response.HasStarted && context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers is { GrpcStatus.Count: > 0 } trailers
             ? trailers
             : context.Response.Headers;

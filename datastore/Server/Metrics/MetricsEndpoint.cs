@@ -20,6 +20,7 @@ internal static class MetricsEndpoint
         var grpc = endpoints.ServiceProvider.GetRequiredService<GrpcMetrics>();
         var connections = endpoints.ServiceProvider.GetRequiredService<ConnectionMetrics>();
         var limiter = endpoints.ServiceProvider.GetRequiredService<ConnectionLimiter>();
+        var limits = endpoints.ServiceProvider.GetRequiredService<LimitMetrics>();
         var audit = endpoints.ServiceProvider.GetRequiredService<AuditLog>();
         return endpoints.MapGet("/metrics", async context =>
         {
@@ -34,8 +35,8 @@ internal static class MetricsEndpoint
             }
 
             MetricSet.Write(
-                output, server.All, grpc.All, connections.All, limiter.All, audit.Metrics, ProcessMetrics.All, StorageMetrics.All,
-                TransportMetrics.All);
+                output, server.All, grpc.All, connections.All, limiter.All, limits.All, audit.Metrics, ProcessMetrics.All,
+                StorageMetrics.All, TransportMetrics.All);
             await output.CompleteAsync();
         });
     }

@@ -1,24 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Server.Limits;
 using Raft.Storage;
 
 namespace Raft.Server.Pacing;
 
 /// <summary>
 /// The one budget for a member's work on its whole store: hashes, backups, exports, key counts and history compaction. While clients
-/// suffer, all jobs together get a share of the CPU time. Otherwise, they run at full speed. Thread-safe.
+/// suffer, all jobs together get a part of the CPU time. Otherwise, they run at full speed. Thread-safe.
 /// </summary>
 /// <remarks>
 /// A job works for a slice, and then pays for it by moving a common point in time forward. It pauses until that point, so the jobs take
 /// turns in the order of their slices. The time for which a slice has waited for a core or the disk counts as a pause.
 /// </remarks>
 /// <param name="hasQueue">Returns whether requests are queuing.</param>
-internal sealed class StorePace(Func<bool> hasQueue, int processors, TimeProvider time)
+internal sealed class StorePace(Func<bool> hasQueue, Limit limit, TimeProvider time)
 {
     /// <summary>The time for which a job yields to clients by default. It then runs at full speed, because it keeps a view open.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
-
-    private const double SharePerProcessor = 0.25;
 
     /// <summary>The part of the budget that a backup takes while requests are queuing.</summary>
     private const double BackupFraction = 0.1;
@@ -34,11 +33,16 @@ internal sealed class StorePace(Func<bool> hasQueue, int processors, TimeProvide
 
     private readonly Lock _lock = new();
     private readonly long _created = time.GetTimestamp();
-    private readonly double _share = SharePerProcessor * Math.Clamp(processors, 2, 20);
 
     private TimeSpan _paidUntil;
 
+    /// <summary>The CPU time of all jobs in one second of this object's life, and in the second before.</summary>
+    private (long Second, TimeSpan Cpu, TimeSpan Previous) _recent;
+
     public ClientDelay Delay { get; } = new(time);
+
+    /// <summary>The CPU time of all jobs in the last full second, in percent of a core.</summary>
+    public long UsedPercent => (long)(100 * AddRecent(TimeSpan.Zero).TotalSeconds);
 
     /// <summary>A client's job yields for less than half of its timeout, and not at all within a short one.</summary>
     public static TimeSpan GetPatience(TimeSpan? timeout) =>
@@ -65,6 +69,7 @@ internal sealed class StorePace(Func<bool> hasQueue, int processors, TimeProvide
     private TimeSpan Pay(WorkSlice slice, double fractionWithQueue)
     {
         Delay.AddWork(slice.Elapsed);
+        AddRecent(slice.Cpu);
         var isQueuing = hasQueue();
         if (!isQueuing && !Delay.IsRaised)
         {
@@ -73,10 +78,25 @@ internal sealed class StorePace(Func<bool> hasQueue, int processors, TimeProvide
 
         lock (_lock)
         {
-            var (now, cost) = (time.GetElapsedTime(_created), slice.Cpu / _share);
+            var (now, cost) = (time.GetElapsedTime(_created), slice.Cpu * 100 / limit.Capacity);
             _paidUntil = Min(Max(_paidUntil, now - slice.Elapsed - CreditMax) + cost, now + PauseMax);
             var restraint = isQueuing ? (cost / fractionWithQueue) - cost : TimeSpan.Zero;
-            return Min(Max(_paidUntil - now + restraint, TimeSpan.Zero), PauseMax);
+            var pause = Min(Max(_paidUntil - now + restraint, TimeSpan.Zero), PauseMax);
+            limit.AddWait(pause);
+            return pause;
+        }
+    }
+
+    /// <summary>Adds CPU time to the current second, and returns that of the previous one.</summary>
+    private TimeSpan AddRecent(TimeSpan cpu)
+    {
+        lock (_lock)
+        {
+            var second = (long)time.GetElapsedTime(_created).TotalSeconds;
+            _recent = second == _recent.Second
+                ? _recent with { Cpu = _recent.Cpu + cpu }
+                : (second, cpu, second == _recent.Second + 1 ? _recent.Cpu : TimeSpan.Zero);
+            return _recent.Previous;
         }
     }
 }

@@ -72,17 +72,4 @@ internal static class RpcErrors
         WatchOverloadException => new(new Status(StatusCode.Unavailable, error.Message)),
         _ => DataDamage.IsReportedBy(error) ? Create(NodeError.Damaged) : null,
     };
-
-    /// <summary>Runs a request and converts rejections to gRPC errors.</summary>
-    public static async Task<T> RunAsync<T>(ServerCallContext context, Func<Task<T>> request)
-    {
-        try
-        {
-            return await request();
-        }
-        catch (Exception error) when (FromRejection(error, context.GetHttpContext()) is { } status)
-        {
-            throw status;
-        }
-    }
 }

@@ -74,7 +74,7 @@ internal sealed class AuthService(
                 verified = auth.FindPasswordStamp(request.Name);
             }
 
-            if (ConnectionAccount.Identify(context.GetHttpContext(), request.Name) is null)
+            if (ConnectionAccount.Identify(context.GetHttpContext(), Call.Of(context).Caller, request.Name) is null)
             {
                 throw new RpcException(LimitErrors.TooManyCalls);
             }

@@ -207,7 +207,7 @@ internal sealed class LeaseService(
 
                 RpcErrors.ThrowIfError(view.IsCorrupt ? StoreError.CorruptCluster : null);
             }
-            catch (RequestRejectedException rejection) when (rejection.Error == NodeError.TooManyRequests)
+            catch (RequestRejectedException rejection) when (rejection.Error.IsOverload)
             {
                 // Retry instead of returning this error: clients would assume that the request had no effect, but the revocation has begun.
             }

@@ -94,6 +94,10 @@ internal sealed class CallTracer : IDisposable
             span.SetTag("raft.key", AuditText.Of(call.Key.Span));
         if (ResponseFacts.RevisionOf(call.Response) is > 0 and var revision)
             span.SetTag("raft.revision", revision);
+        if (call.Caller.MetLimits is { WaitedAt: { } waitedAt, Waited: var waited })
+            span.SetTag("raft.limit.waited_at", waitedAt.Name).SetTag("raft.limit.wait_seconds", waited.TotalSeconds);
+        if (call.Caller.MetLimits?.RefusedBy is { } refusedBy)
+            span.SetTag("raft.limit.refused_by", refusedBy.Name);
 
         // OpenTelemetry's conventions count only these codes as errors of a server.
         if (code is StatusCode.Unknown or StatusCode.DeadlineExceeded or StatusCode.Unimplemented or StatusCode.Internal

@@ -4,6 +4,7 @@ using Grpc.Core;
 using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
 using Raft.Server.Limits;
@@ -26,8 +27,7 @@ internal sealed class WatchAccess(
     private AuthState? _checked;
 
     /// <summary>Returns the reason for rejecting a watcher, or null if the watcher is allowed.</summary>
-    /// <param name="hasRoom">Whether the caller may have another watcher.</param>
-    public async ValueTask<string?> GetRejectionAsync(WatchCreateRequest request, bool hasRoom)
+    public async ValueTask<string?> GetRejectionAsync(WatchCreateRequest request, WatchAccounting accounting)
     {
         var range = WatchedRange.Create(request.Key, request.RangeEnd);
         try
@@ -37,8 +37,9 @@ internal sealed class WatchAccess(
             RpcErrors.ThrowIfError(auth.CheckRead(identity, range.First, range.RangeEnd));
             if ((_user ??= DeclaredUser.Find(auth, identity?.User, context)) is not null)
                 _isDeclared.TrySetResult();
-            audit.AddWatch(context, request, hasRoom ? Status.DefaultSuccess : LimitErrors.TooManyCalls);
-            return hasRoom ? null : LimitErrors.TooManyCalls.Detail;
+            var isAdmitted = accounting.AdmitWatch();
+            audit.AddWatch(context, request, isAdmitted ? Status.DefaultSuccess : LimitErrors.TooManyCalls);
+            return isAdmitted ? null : LimitErrors.TooManyCalls.Detail;
         }
         catch (RpcException rejection)
         {

@@ -20,7 +20,7 @@ namespace Raft.Server.Watching;
 /// <summary>Implements etcdserverpb.Watch.</summary>
 internal sealed class WatchService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, WatchScheduler scheduler, LoadTable load, CallerAccounts accounts,
-    ServerMetrics metrics, CallAudit audit)
+    LimitTable limits, ServerMetrics metrics, CallAudit audit)
     : WatchMethods.WatchBase
 {
     public override async Task Watch(
@@ -32,9 +32,9 @@ internal sealed class WatchService(
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
-            using var accounting = new WatchAccounting(load, accounts, Call.Of(context).Caller);
+            using var accounting = new WatchAccounting(load, accounts, limits.WatchesPerStream, Call.Of(context).Caller);
             await using var session = new WatchSession(
-                member, options, requestStream, new WatchWriter(responseStream, context, scheduler, accounts), scheduler,
+                member, options, requestStream, new WatchWriter(responseStream, context, scheduler, accounts, limits), scheduler,
                 new WatchAccess(member, callers, scheduler, audit, context.GetHttpContext()), accounting, metrics.WatchSends);
             await session.RunAsync(ended.Token);
         }

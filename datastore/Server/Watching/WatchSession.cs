@@ -97,13 +97,13 @@ internal sealed class WatchSession : IAsyncDisposable
             switch (request.RequestUnionCase)
             {
                 case WatchRequest.RequestUnionOneofCase.CreateRequest
-                when await _access.GetRejectionAsync(request.CreateRequest, _accounting.HasRoom) is { } reason:
+                when await _access.GetRejectionAsync(request.CreateRequest, _accounting) is { } reason:
                     _accounting.OnCreateRequest(request.CreateRequest.Key);
                     await _scheduler.CallHubAsync(() => _stream.Reject(reason));
                     break;
                 case WatchRequest.RequestUnionOneofCase.CreateRequest:
                     _accounting.OnCreateRequest(request.CreateRequest.Key);
-                    await _scheduler.CallHubAsync(() => _stream.Create(request.CreateRequest));
+                    await _scheduler.CreateWatcherAsync(_stream, request.CreateRequest, _accounting.Caller);
                     if (request.CreateRequest.ProgressNotify)
                     {
                         StartProgressNotifications();

@@ -13,10 +13,13 @@ namespace Raft.Server.Watching;
 
 /// <summary>Writes the responses of one watch stream. Small responses are flushed in batches, and large responses in chunks.</summary>
 internal sealed class WatchWriter(
-    IServerStreamWriter<WatchFrame> responses, ServerCallContext context, WatchScheduler scheduler, CallerAccounts accounts)
+    IServerStreamWriter<WatchFrame> responses, ServerCallContext context, WatchScheduler scheduler, CallerAccounts accounts,
+    LimitTable limits)
 {
     /// <summary>The number of bytes that the stream writes before it yields to other work.</summary>
     private const int BytesPerYield = 16 * 1024;
+
+    private const int BufferBytesMin = 4 * 1024, BufferBytesMax = 64 * 1024;
 
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
     private static readonly WriteOptions Flushed = new();
@@ -27,6 +30,10 @@ internal sealed class WatchWriter(
 
     private long _unflushedBytes;
     private long _bytesSinceYield;
+
+    /// <summary>The bytes that a stream may write ahead of its client. A client that stops reading holds them.</summary>
+    private int BufferBytes =>
+        (int)Math.Clamp(limits.UnsentEventMemory.Capacity / 2 / Math.Max(1, accounts.Streams), BufferBytesMin, BufferBytesMax);
 
     /// <param name="moreFollows">Whether another response is ready. If so, this response may stay in the buffer.</param>
     public async Task WriteAsync(WatchFrame frame, bool moreFollows, CancellationToken cancellation)
@@ -49,7 +56,7 @@ internal sealed class WatchWriter(
         }
 
         _metrics?.Sent(bytes);
-        if (bytes > accounts.StreamBufferBytes)
+        if (bytes > BufferBytes)
         {
             await WriteInChunksAsync(frame, bytes, cancellation);
             _unflushedBytes = 0;
@@ -70,7 +77,7 @@ internal sealed class WatchWriter(
     /// <summary>Returns whether a response may stay in the buffer.</summary>
     private bool CountAsBuffered(int bytes, bool moreFollows)
     {
-        var isBuffered = moreFollows && _unflushedBytes + bytes <= accounts.StreamBufferBytes;
+        var isBuffered = moreFollows && _unflushedBytes + bytes <= BufferBytes;
         _unflushedBytes = isBuffered ? _unflushedBytes + bytes : 0;
         return isBuffered;
     }
@@ -85,7 +92,7 @@ internal sealed class WatchWriter(
         await using var reset = cancellation.Register(context.GetHttpContext().Abort);
         MessageFrame.WritePrefix(_body, bytes);
         frame.Head.WriteTo(_body);
-        var free = accounts.StreamBufferBytes;
+        var free = BufferBytes;
         foreach (var field in frame.Events)
         {
             var rest = field;
@@ -93,7 +100,7 @@ internal sealed class WatchWriter(
             {
                 _body.Write(rest.Span[..free]);
                 rest = rest[free..];
-                free = accounts.StreamBufferBytes;
+                free = BufferBytes;
                 await _body.FlushAsync(cancellation);
                 await scheduler.YieldAsync(cancellation);
             }

@@ -51,26 +51,27 @@ internal sealed class ChannelWatchers(
     public void Wake() => wake();
 
     /// <summary>Creates a watcher. If the request is rejected, queues a message with the reason, as etcd does.</summary>
-    public void Create(WatchCreateRequest request)
+    public WatcherLimit Create(WatchCreateRequest request)
     {
         // Increment the watcher count before reading the current revision. The writer publishes events only if there are watchers, so the
         // opposite order could lose events.
         var range = WatchedRange.Create(request.Key, request.RangeEnd);
-        var isCounted = budget.TryAddWatcher(range);
+        var exceeded = budget.AddWatcher(range, _watchers.Count);
         var revision = ReadRevision();
         var error = range.IsEmpty ? EmptyRange
             : request.WatchId != 0 && _watchers.ContainsKey(request.WatchId) ? DuplicateId
-            : !isCounted || _watchers.Count >= budget.Limits.ChannelWatchersMax ? TooManyWatchers
+            : exceeded != WatcherLimit.None ? TooManyWatchers
             : null;
         if (error is null)
         {
             Add(request, range, revision);
-            return;
+            return WatcherLimit.None;
         }
 
         Reject(error, revision);
-        if (isCounted)
+        if (exceeded == WatcherLimit.None)
             budget.RemoveWatcher(range);
+        return error == TooManyWatchers ? exceeded : WatcherLimit.None;
     }
 
     /// <summary>Queues a message reporting that a watcher could not be created.</summary>

@@ -15,6 +15,8 @@ internal sealed class WatchBudget(WatchLimits limits)
 
     public int Watchers => Volatile.Read(ref _watchers);
 
+    public long WatchedBytes => Volatile.Read(ref _watchedBytes);
+
     public int UnsyncedWatchers => Volatile.Read(ref _unsyncedWatchers);
 
     /// <summary>
@@ -29,14 +31,18 @@ internal sealed class WatchBudget(WatchLimits limits)
     public int ChannelBytesMax =>
         QueuedBytes > limits.QueuedBytesMax ? Math.Min(limits.ReducedChannelBytesMax, limits.ChannelBytesMax) : limits.ChannelBytesMax;
 
-    /// <summary>Charges a new watcher to the budget. Returns false if a limit would be exceeded.</summary>
-    public bool TryAddWatcher(WatchedRange range)
+    /// <summary>Charges a new watcher to the budget. Charges nothing if it returns a limit.</summary>
+    /// <param name="channelWatchers">The number of watchers that the channel already has.</param>
+    public WatcherLimit AddWatcher(WatchedRange range, int channelWatchers)
     {
         var bytes = Interlocked.Add(ref _watchedBytes, range.Bytes);
-        if (Interlocked.Increment(ref _watchers) <= limits.WatchersMax && bytes <= limits.WatchedBytesMax)
-            return true;
-        RemoveWatcher(range);
-        return false;
+        var exceeded = Interlocked.Increment(ref _watchers) > limits.WatchersMax ? WatcherLimit.Watchers
+            : bytes > limits.WatchedBytesMax ? WatcherLimit.WatchedBytes
+            : channelWatchers >= limits.ChannelWatchersMax ? WatcherLimit.ChannelWatchers
+            : WatcherLimit.None;
+        if (exceeded != WatcherLimit.None)
+            RemoveWatcher(range);
+        return exceeded;
     }
 
     public void RemoveWatcher(WatchedRange range)

@@ -27,7 +27,8 @@ public sealed class WatchChannel : IDisposable
     public bool HasWatchers => _watchers.HasWatchers;
 
     /// <summary>Creates a watcher. If the request is invalid, the client receives a message with the reason, as in etcd.</summary>
-    public void Create(WatchCreateRequest request) => _hub.Create(_watchers, request);
+    /// <returns>The limit that has refused the watcher, if any.</returns>
+    public WatcherLimit Create(WatchCreateRequest request) => _hub.Create(_watchers, request);
 
     /// <summary>Notifies the client that a watcher could not be created.</summary>
     public void Reject(string reason) => _hub.Reject(_watchers, reason);

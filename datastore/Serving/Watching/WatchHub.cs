@@ -76,6 +76,9 @@ public sealed class WatchHub
 
     public int WatcherCount => _budget.Watchers;
 
+    /// <summary>The total size of all watched keys and range ends, in bytes.</summary>
+    public long WatchedBytes => _budget.WatchedBytes;
+
     public int UnsyncedWatcherCount => _budget.UnsyncedWatchers;
 
     public int ChannelCount => Volatile.Read(ref _channelCount);
@@ -181,18 +184,20 @@ public sealed class WatchHub
         return true;
     }
 
-    internal void Create(ChannelWatchers channel, WatchCreateRequest request)
+    internal WatcherLimit Create(ChannelWatchers channel, WatchCreateRequest request)
     {
+        WatcherLimit exceeded;
         lock (_lock)
         {
             if (channel.IsClosed)
-                return;
+                return WatcherLimit.None;
             _channels.Add(channel);
-            channel.Create(request);
+            exceeded = channel.Create(request);
         }
 
         WakeDispatch();
         channel.Wake();
+        return exceeded;
     }
 
     internal void Reject(ChannelWatchers channel, string reason)

@@ -110,7 +110,7 @@ internal sealed class PeerListener : IConnectionListener
 
     private void Serve(Socket socket)
     {
-        if (_limit?.TryAcquire() == false)
+        if (_limit?.TryAcquire(socket.RemoteEndPoint) == false)
         {
             socket.Dispose();
             return;

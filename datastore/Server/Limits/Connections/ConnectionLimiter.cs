@@ -17,26 +17,23 @@ namespace Raft.Server.Limits.Connections;
 /// </remarks>
 internal sealed class ConnectionLimiter : IConnectionListenerFactory
 {
-    private const long LogIntervalMs = 60_000;
-
     private readonly SocketTransportFactory _sockets;
     private readonly CallerAccounts _accounts;
     private readonly List<(EndPoint EndPoint, ListenerLimit Limit, bool IsTls)> _endpoints = [];
 
-    public ConnectionLimiter(SocketTransportFactory sockets, CallerAccounts accounts, ILogger<ConnectionLimiter> logger)
+    public ConnectionLimiter(SocketTransportFactory sockets, CallerAccounts accounts, LimitTable limits)
     {
         (_sockets, _accounts) = (sockets, accounts);
-        var limits = DescriptorLimits.Detected;
         var rejected = All.Counters("raft_server_connections_rejected_total", "Connections closed because of the limit.", "listener");
         var maxima = All.Gauges("raft_server_connections_max", "Maximum number of open connections.", "listener");
         Clients = Create("client", limits.ClientConnections);
         Peers = Create("peer", limits.PeerConnections);
         Metrics = Create("metrics", limits.MetricsConnections);
 
-        ListenerLimit Create(string name, long max)
+        ListenerLimit Create(string name, Limit limit)
         {
-            maxima.With(name).Add(max);
-            return new(name, max, rejected.With(name), logger);
+            maxima.With(name).Add(limit.Capacity);
+            return new(limit, rejected.With(name));
         }
     }
 
@@ -74,7 +71,7 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
             : _endpoints.Find(known => known.EndPoint.Equals(new IPEndPoint(IPAddress.Loopback, ((IPEndPoint)endpoint).Port)));
         return new LimitedListener(
             await _sockets.BindAsync(endpoint, cancellationToken),
-            connection => limit.TryAcquire() && (limit != Clients || TryEnter(connection, isTls)));
+            connection => limit.TryAcquire(connection.RemoteEndPoint) && (limit != Clients || TryEnter(connection, isTls)));
     }
 
     private bool TryEnter(ConnectionContext connection, bool isTls)
@@ -90,25 +87,17 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
         return true;
     }
 
-    internal sealed class ListenerLimit(string name, long max, Counter rejected, ILogger logger) : IConnectionLimit
+    internal sealed class ListenerLimit(Limit limit, Counter rejected) : IConnectionLimit
     {
-        private long _open;
-        private long _nextLog;
-
-        public bool TryAcquire()
+        public bool TryAcquire(EndPoint? remote)
         {
-            if (Interlocked.Increment(ref _open) <= max)
+            if (limit.Add(1) <= limit.Capacity)
             {
                 return true;
             }
 
             Reject();
-            if (Environment.TickCount64 >= Volatile.Read(ref _nextLog))
-            {
-                Volatile.Write(ref _nextLog, Environment.TickCount64 + LogIntervalMs);
-                logger.RejectingConnections(name, max, DescriptorLimits.Detected.Total);
-            }
-
+            limit.Refuse(user: null, Caller.NameOf((remote as IPEndPoint)?.Address));
             return false;
         }
 
@@ -119,7 +108,7 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
             rejected.Add(1);
         }
 
-        public void Release() => Interlocked.Decrement(ref _open);
+        public void Release() => limit.Add(-1);
     }
 
     private sealed class LimitedListener(IConnectionListener listener, Func<ConnectionContext, bool> admit) : IConnectionListener

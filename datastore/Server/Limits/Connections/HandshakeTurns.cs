@@ -10,17 +10,11 @@ namespace Raft.Server.Limits.Connections;
 /// Each turn starts at the end of that queue, so handshakes get the time that other work leaves. Those that have begun go first, so that
 /// their work is not lost to a client that gives up.
 /// </remarks>
-internal sealed class HandshakeTurns(int count)
+internal sealed class HandshakeTurns(LimitTable limits)
 {
     private readonly Lock _lock = new();
-    private readonly Queue<TaskCompletionSource> _begun = [], _new = [];
-    private int _free = count;
-
-    /// <summary>Half of the thread pool stays free for other work.</summary>
-    public HandshakeTurns()
-        : this(Math.Max(1, Environment.ProcessorCount / 2))
-    {
-    }
+    private readonly Limit _limit = limits.TlsHandshakes;
+    private readonly Queue<(TaskCompletionSource Turn, Limit.Wait Wait)> _begun = [], _new = [];
 
     /// <summary>Waits for a turn. Pass it on with <see cref="Release"/>.</summary>
     public Task TakeAsync(bool hasBegun)
@@ -28,13 +22,13 @@ internal sealed class HandshakeTurns(int count)
         var turn = new TaskCompletionSource();
         lock (_lock)
         {
-            if (_free == 0)
+            if (_limit.Used >= _limit.Capacity)
             {
-                (hasBegun ? _begun : _new).Enqueue(turn);
+                (hasBegun ? _begun : _new).Enqueue((turn, _limit.BeginWait(caller: null)));
             }
             else
             {
-                _free--;
+                _limit.Add(1);
                 Start(turn);
             }
         }
@@ -47,9 +41,14 @@ internal sealed class HandshakeTurns(int count)
         lock (_lock)
         {
             if (_begun.TryDequeue(out var next) || _new.TryDequeue(out next))
-                Start(next);
+            {
+                next.Wait.Dispose();
+                Start(next.Turn);
+            }
             else
-                _free++;
+            {
+                _limit.Add(-1);
+            }
         }
     }
 

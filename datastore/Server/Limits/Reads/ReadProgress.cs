@@ -2,12 +2,14 @@
 
 using Grpc.Core;
 using Raft.KeyValue.Ports;
+using Raft.Server.Calls;
 using Raft.Server.Limits.Responses;
 
 namespace Raft.Server.Limits.Reads;
 
 /// <summary>Tracks the cost of a running read and reserves memory as its response grows.</summary>
-internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, TimeProvider time, bool isExpensive) : IReadObserver
+internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, HttpContext context, TimeProvider time, bool isExpensive)
+    : IReadObserver
 {
     /// <summary>Estimated memory overhead per key-value pair, in bytes.</summary>
     public const int PartOverheadBytes = 128;
@@ -17,20 +19,9 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
     private const int CheapBytesMax = 4 * 1024 * 1024;
 
     /// <summary>
-    /// Maximum number of key-value pairs in a response. Each pair consists of several objects, and with 14 million pairs, the garbage
-    /// collector paused the member for a second.
-    /// </summary>
-    private const int PartsMax = 2_000_000;
-
-    /// <summary>
     /// Extra memory added to each reservation, in bytes, so that a growing response does not have to reserve memory for every part.
     /// </summary>
     private const int StepBytes = 256 * 1024;
-
-    /// <summary>
-    /// Maximum duration of a read. An open view prevents the store from purging deleted entries, and these entries slow down writes.
-    /// </summary>
-    private static readonly TimeSpan DurationMax = TimeSpan.FromSeconds(30);
 
     private readonly CancellationToken _aborted = context.RequestAborted;
     private int? _copies;
@@ -64,9 +55,9 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
     public void OnWork()
     {
         ContinueAsExpensive();
-        if (time.GetElapsedTime(_started ??= time.GetTimestamp()) > DurationMax)
+        if (!limits.ReadDuration.Allows((long)Math.Ceiling(time.GetElapsedTime(_started ??= time.GetTimestamp()).TotalSeconds)))
         {
-            throw new RpcException(LimitErrors.ReadTooSlow((int)DurationMax.TotalSeconds));
+            throw Refuse(limits.ReadDuration, LimitErrors.ReadTooSlow);
         }
     }
 
@@ -84,9 +75,10 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
             ContinueAsExpensive();
         }
 
-        if (++_parts > PartsMax)
+        // Each pair consists of several objects. With 14 million pairs, the garbage collector pauses the member for a second.
+        if (!limits.ResponsePairs.Allows(++_parts))
         {
-            throw new RpcException(LimitErrors.TooManyPairs(PartsMax));
+            throw Refuse(limits.ResponsePairs, LimitErrors.TooManyPairs);
         }
 
         _bytes += bytes + PartOverheadBytes;
@@ -96,9 +88,9 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
         }
 
         var needed = NeededBytes;
-        if (needed > budget.SingleBytesMax)
+        if (!limits.ResponseSize.Allows(needed))
         {
-            throw new RpcException(LimitErrors.ResponseTooLarge(budget.SingleBytesMax));
+            throw Refuse(limits.ResponseSize, LimitErrors.ResponseTooLarge);
         }
 
         if (needed >= ResponseBudget.LargeBytes && needed > ReservedBytes
@@ -129,6 +121,9 @@ internal sealed class ReadProgress(ResponseBudget budget, HttpContext context, T
         Restart();
         return budget.AwaitTurnAsync(context, memory, bytes);
     }
+
+    private RpcException Refuse(Limit limit, Func<long, Status> describe) =>
+        limit.Refuse(Call.Of(context).Caller, describe(limit.Capacity));
 
     private void ContinueAsExpensive()
     {

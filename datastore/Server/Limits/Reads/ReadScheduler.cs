@@ -11,7 +11,7 @@ namespace Raft.Server.Limits.Reads;
 /// the background. If its response does not fit into the <see cref="ResponseBudget"/>, it is restarted once memory is available.
 /// </summary>
 internal sealed class ReadScheduler(
-    ResponseBudget budget, TimeProvider time, int scansMax = int.MaxValue, Func<ulong>? getCommitIndex = null)
+    LimitTable limits, ResponseBudget budget, TimeProvider time, int scansMax = int.MaxValue, Func<ulong>? getCommitIndex = null)
 {
     private readonly ExpensiveReadLimiter _expensive = new(scansMax, getCommitIndex ?? (static () => 0), time);
 
@@ -25,7 +25,7 @@ internal sealed class ReadScheduler(
         HttpContext context, TArgument argument, Func<TArgument, ReadProgress, T> read, bool isExpensive = false)
     {
         context.RequestAborted.ThrowIfCancellationRequested();
-        var progress = new ReadProgress(budget, context, time, isExpensive);
+        var progress = new ReadProgress(limits, budget, context, time, isExpensive);
         while (true)
         {
             try

@@ -20,7 +20,7 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, str
         var (holder, isStream) = (call.Caller.Holder!, call.Policy.Has(MethodTraits.Lasting));
         if ((isStream || holder.User is null) && findUser(context) is { } user)
         {
-            if ((holder = ConnectionAccount.Identify(context, user)) is null)
+            if ((holder = ConnectionAccount.Identify(context, call.Caller, user)) is null)
             {
                 return false;
             }
@@ -29,17 +29,18 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, str
         }
 
         if (call.Policy.Has(MethodTraits.Prepaid) && accounts.ConnectionsPrepay
-            && context.Features.GetRequiredFeature<ConnectionAccount>() is var connection && connection.TryOccupy(RoomFor(isStream)))
+            && context.Features.GetRequiredFeature<ConnectionAccount>() is var connection && connection.TryOccupy(KindOf(isStream)))
         {
             place = new(holder, isStream, connection);
         }
-        else if (isStream ? accounts.MayStartStream(holder) : accounts.MayStartShortCall(holder))
+        else if ((isStream ? accounts.CheckStream(holder) : accounts.CheckShortCall(holder)) is { } limit)
         {
-            place = new(holder, isStream);
+            limit.Refuse(call.Caller);
+            return false;
         }
         else
         {
-            return false;
+            place = new(holder, isStream);
         }
 
         place.Charge(1);
@@ -50,23 +51,23 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, str
     public static async Task PauseRefusedWatchAsync(HttpContext context)
     {
         var connection = context.Features.GetRequiredFeature<ConnectionAccount>();
-        if (connection.TryOccupy(ConnectionRoom.Refusal))
+        if (connection.TryOccupy(PrepaidCall.Refusal))
         {
             await Task.Delay(RefusalPause, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            connection.Vacate(ConnectionRoom.Refusal);
+            connection.Vacate(PrepaidCall.Refusal);
         }
     }
 
-    private static ConnectionRoom RoomFor(bool isStream) => isStream ? ConnectionRoom.WatchStream : ConnectionRoom.RenewalStream;
+    private static PrepaidCall KindOf(bool isStream) => isStream ? PrepaidCall.WatchStream : PrepaidCall.RenewalStream;
 
     /// <summary>The resources of an open call. The default value holds none.</summary>
-    /// <param name="payer">The connection, if the call uses its room.</param>
+    /// <param name="payer">The connection, if it has paid for the call.</param>
     public readonly struct Place(Holder? holder, bool isStream, ConnectionAccount? payer = null) : IDisposable
     {
         public void Dispose()
         {
             Charge(-1);
-            payer?.Vacate(RoomFor(isStream));
+            payer?.Vacate(KindOf(isStream));
         }
 
         internal void Charge(int sign)

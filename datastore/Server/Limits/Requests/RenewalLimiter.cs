@@ -37,7 +37,7 @@ internal sealed class RenewalLimiter(TimeProvider time) : IDisposable
                 {
                     return await renew();
                 }
-                catch (RequestRejectedException rejection) when (rejection.Error == NodeError.TooManyRequests)
+                catch (RequestRejectedException rejection) when (rejection.Error.IsOverload)
                 {
                     await Task.Delay(RetryDelay, time, cancellation);
                 }

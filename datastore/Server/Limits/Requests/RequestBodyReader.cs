@@ -13,28 +13,25 @@ namespace Raft.Server.Limits.Requests;
 /// request if the client stops sending. A stalled request would otherwise hold its reservation forever.
 /// </summary>
 /// <param name="reservation">The request's reservation. The caller disposes it after sending the response.</param>
+/// <param name="pause">The limit on the time for each <see cref="IntervalBytesMin"/>.</param>
 /// <param name="isStream">
 /// Whether the body is a stream of requests. A stream has no timeout, and reserves memory only for bytes that have not been consumed yet.
 /// </param>
 /// <param name="stopping">Canceled when the member stops.</param>
 internal sealed class RequestBodyReader(
-    PipeReader body, Reservation reservation, TimeProvider time, bool isStream = false, CancellationToken stopping = default) : IDisposable
+    PipeReader body, Reservation reservation, Limit pause, TimeProvider time, bool isStream = false, CancellationToken stopping = default)
+    : IDisposable
 {
     /// <summary>
     /// Minimum size of a request that needs a reservation, in bytes. <see cref="CallLimiter"/> limits the number of smaller requests.
     /// </summary>
     public const int LargeBytes = 4 * 1024;
 
-    /// <summary>Minimum number of bytes that a client must send in each <see cref="Interval"/> until the request is complete.</summary>
+    /// <summary>Minimum number of bytes that a client must send in each interval until the request is complete.</summary>
     public const int IntervalBytesMin = 16 * 1024;
 
-    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
-
-    private static readonly Status TooSlow = new(
-        StatusCode.DeadlineExceeded,
-        $"raftserver: the request is arriving too slowly: fewer than {IntervalBytesMin} bytes in {Interval.TotalSeconds} seconds");
-
-    private readonly CancellationTokenSource _ended = isStream ? new() : new(Interval, time);
+    private readonly CancellationTokenSource _ended = isStream ? new() : new(TimeSpan.FromSeconds(pause.Capacity), time);
+    private long _intervalStartedAt = time.GetTimestamp();
     private long _consumedBytes;
     private long _examinedBytes;
     private long _intervalStart;
@@ -64,15 +61,18 @@ internal sealed class RequestBodyReader(
         (Buffer, IsCompleted, _isReading) = (read.Buffer, read.IsCompleted, true);
         if (_ended.IsCancellationRequested)
         {
-            Rejection = stopping.IsCancellationRequested ? RpcErrors.Create(NodeError.Stopped).Status : TooSlow;
+            Rejection = stopping.IsCancellationRequested ? RpcErrors.Create(NodeError.Stopped).Status
+                : isStream ? RpcErrors.Canceled().Status
+                : pause.Refuse(reservation.Caller, LimitErrors.RequestTooSlow(IntervalBytesMin, pause.Capacity)).Status;
             return false;
         }
 
         var receivedBytes = _consumedBytes + Buffer.Length;
         if (!isStream && receivedBytes - _intervalStart >= IntervalBytesMin)
         {
-            _intervalStart = receivedBytes;
-            _ended.CancelAfter(Interval);
+            pause.Allows((long)time.GetElapsedTime(_intervalStartedAt).TotalSeconds); // the timer has enforced it
+            (_intervalStart, _intervalStartedAt) = (receivedBytes, time.GetTimestamp());
+            _ended.CancelAfter(TimeSpan.FromSeconds(pause.Capacity));
         }
 
         return TryReserve(isStream ? Buffer.Length : receivedBytes);

@@ -13,20 +13,20 @@ namespace Raft.Server.Limits.Requests;
 /// Limits the memory used by large requests, from their arrival until the server has responded. gRPC reads a request completely before any
 /// other code can reject it. Without this limit, large requests could exhaust memory before any of them reaches the node.
 /// </summary>
-internal sealed class RequestBudget(ServerOptions options, TimeProvider time, IHostApplicationLifetime lifetime)
+internal sealed class RequestBudget(LimitTable limits, ServerOptions options, TimeProvider time, IHostApplicationLifetime lifetime)
 {
     private readonly MemoryBudget _budget = new(options.Memory.RequestBytes);
 
-    /// <summary>Creates the call's <see cref="Call.RequestMemory"/>.</summary>
+    /// <summary>Creates the call's <see cref="CallLimits.RequestMemory"/>.</summary>
     public Reservation CreateReservation(HttpContext context)
     {
         var call = Call.Of(context);
-        return call.RequestMemory = _budget.CreateReservation(call.Caller);
+        return call.Caller.Limits.RequestMemory = _budget.CreateReservation(call.Caller);
     }
 
     /// <summary>Creates a reader that reserves memory as the body arrives.</summary>
     public RequestBodyReader CreateBodyReader(HttpContext context, Reservation reservation, bool isStream) =>
-        new(context.Request.BodyReader, reservation, time, isStream, lifetime.ApplicationStopping);
+        new(context.Request.BodyReader, reservation, limits.RequestPause, time, isStream, lifetime.ApplicationStopping);
 
     /// <summary>
     /// Middleware for calls with a single request message. Waits until the message has arrived, and serves the call if there is enough

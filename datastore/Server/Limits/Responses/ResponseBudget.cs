@@ -12,7 +12,7 @@ namespace Raft.Server.Limits.Responses;
 /// </summary>
 /// <param name="bytesMax">The memory for all responses to reads.</param>
 /// <param name="getKeptPart">Returns the part of that memory that is not lent to connections.</param>
-internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long singleBytesMax = int.MaxValue, Func<double>? getKeptPart = null)
+internal sealed class ResponseBudget(TimeProvider time, long bytesMax, Func<double>? getKeptPart = null)
 {
     /// <summary>
     /// Minimum size of a response that needs a reservation, in bytes. <see cref="CallLimiter"/> limits the number of smaller responses.
@@ -61,9 +61,6 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     /// <summary>The size up to which a response to a read is short, in bytes.</summary>
     public long ShortBytesMax { get; } = Math.Min(2 << 20, bytesMax / 8);
 
-    /// <summary>The maximum size of a response to a read that is held as a whole, in bytes.</summary>
-    public long SingleBytesMax => singleBytesMax;
-
     /// <summary>The total memory reserved for all responses, in bytes.</summary>
     public long ReservedBytes =>
         _mainBudget.ReservedBytes + _shortBudget.ReservedBytes + _partBudget.ReservedBytes + _writeBudget.ReservedBytes;
@@ -73,17 +70,17 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
         context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: >= LargeBytes };
 
     /// <summary>Returns the memory that this call's response needs, as a multiple of the response size.</summary>
-    public static int GetCopies(HttpContext context) => Call.Of(context).ResponseMemory?.Copies ?? 1;
+    public static int GetCopies(HttpContext context) => FindReservation(context)?.Copies ?? 1;
 
     /// <summary>Waits until a whole response has been sent. The call ends if it stalls while other calls wait for memory.</summary>
     public static Task AwaitResponseAsync(Task sending, HttpContext context, long bytes) =>
-        Call.Of(context).ResponseMemory?.AwaitSendAsync(sending, Patience + TimeSpan.FromSeconds(bytes / SlowBytesPerSecond))
+        FindReservation(context)?.AwaitSendAsync(sending, Patience + TimeSpan.FromSeconds(bytes / SlowBytesPerSecond))
         ?? sending;
 
     /// <summary>Releases the memory of a call's reads before the call ends, once their results have been sent.</summary>
     public static void ReleaseReads(HttpContext context)
     {
-        var reservation = Call.Of(context).ResponseMemory;
+        var reservation = FindReservation(context);
         reservation?.Release(reservation.ReadBytes);
     }
 
@@ -95,7 +92,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
 
     /// <summary>Returns the call's reservation, which is released when the call completes.</summary>
     public ResponseReservation GetReservation(HttpContext context) =>
-        Call.Of(context).ResponseMemory ?? Create(context, copies: 1);
+        FindReservation(context) ?? Create(context, copies: 1);
 
     /// <summary>Creates the reservations for the part that a list is sending, and for those that it reads ahead.</summary>
     public (Reservation Turn, Reservation Spare) CreateListReservations(HttpContext context, bool isShort) =>
@@ -119,7 +116,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     /// <summary>Reserves memory for a response unless the call already did so when it read the store.</summary>
     /// <exception cref="RpcException">There is not enough memory: RESOURCE_EXHAUSTED, or ALREADY_EXISTS for a write.</exception>
     public ValueTask EnsureReservedAsync(HttpContext context, long bytes, bool isWrite) =>
-        Call.Of(context).ResponseMemory is { ReadBytes: > 0 } or { Write.Bytes: > 0 }
+        FindReservation(context) is { ReadBytes: > 0 } or { Write.Bytes: > 0 }
             ? default
             : ReserveAsync(context, bytes, isWrite);
 
@@ -153,6 +150,8 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     public Task AwaitSendAsync(Task sending, HttpContext context, long bytes) => sending.IsCompleted || IsSmall(context, bytes)
         ? sending
         : _mainBudget.Sends.WaitAsync(sending, context, TimeSpan.FromSeconds(3 + (bytes >> 20)), time);
+
+    private static ResponseReservation? FindReservation(HttpContext context) => Call.Of(context).Caller.MetLimits?.ResponseMemory;
 
     private static bool IsSmall(HttpContext context, long bytes) => bytes < SmallBytes || bytes * GetCopies(context) < LargeBytes;
 
@@ -191,7 +190,7 @@ internal sealed class ResponseBudget(TimeProvider time, long bytesMax, long sing
     {
         var reservation = new ResponseReservation(
             Open(_shortBudget, context), Open(_mainBudget, context), Open(_writeBudget, context), copies, context, time);
-        Call.Of(context).ResponseMemory = reservation;
+        Call.Of(context).Caller.Limits.ResponseMemory = reservation;
         context.Response.RegisterForDispose(reservation);
         return reservation;
     }

@@ -2,7 +2,9 @@
 
 using System.Diagnostics.CodeAnalysis;
 using Raft.Server.Limits.Reads;
+using Raft.Protocol.Etcd;
 using Raft.Server.Limits.Responses;
+using Raft.Serving.Watching;
 
 namespace Raft.Server.Limits.Watches;
 
@@ -11,7 +13,7 @@ namespace Raft.Server.Limits.Watches;
 /// can hold its lock for a long time.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphores have no wait handles, and streams use them during shutdown.")]
-internal sealed class WatchScheduler(ResponseBudget responses, TimeProvider time)
+internal sealed class WatchScheduler(LimitTable limits, ResponseBudget responses, TimeProvider time)
 {
     /// <summary>The maximum number of streams that <see cref="YieldAsync"/> adds to the thread pool's queue at the same time.</summary>
     private const int QueuedStreamsMax = 64;
@@ -43,6 +45,19 @@ internal sealed class WatchScheduler(ResponseBudget responses, TimeProvider time
             _hub.Release();
         }
     }
+
+    /// <summary>Creates a watcher, and reports the limit if the hub refuses it.</summary>
+    public ValueTask CreateWatcherAsync(WatchChannel stream, WatchCreateRequest request, Caller caller) => CallHubAsync(() =>
+    {
+        var limit = stream.Create(request) switch
+        {
+            WatcherLimit.Watchers => limits.Watches,
+            WatcherLimit.WatchedBytes => limits.WatchedKeys,
+            WatcherLimit.ChannelWatchers => limits.WatchesPerStream,
+            _ => null,
+        };
+        limit?.Refuse(caller);
+    });
 
     /// <summary>Lets other work run before a stream processes more events.</summary>
     /// <exception cref="OperationCanceledException">The call was canceled.</exception>

@@ -96,9 +96,9 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
     {
         // The request's memory moves to the backlog. A tenant without a user is known by its prefix, however many connections it opens.
         var call = Call.Of(context);
-        var (caller, stopping, bytes) = (call.Caller.Key, host.Stopping, call.RequestMemory?.Bytes ?? 0);
+        var (caller, stopping, bytes) = (call.Caller.Key, host.Stopping, call.Caller.MetLimits?.RequestMemory?.Bytes ?? 0);
         var owner = call.Caller.User ?? pass.Charge?.Tenant ?? caller;
-        call.RequestMemory?.Release(bytes);
+        call.Caller.MetLimits?.RequestMemory?.Release(bytes);
         try
         {
             return await call.Deadline.WaitAsync(ended => _backlog.WaitAsync(owner, bytes, TakeTurnsAsync, ended), stopping);

@@ -14,7 +14,7 @@ namespace Raft.Server.Limits.Writes;
 /// Measures writes for the <see cref="WriteGate"/>, and rejects those that exceed a limit. This check is final: all members apply every
 /// committed write. Expensive writes take turns, so that a cheap write waits for about one of them from each member.
 /// </summary>
-internal sealed class WriteMeter(ServerOptions options, CallerAccounts accounts, TimeProvider time)
+internal sealed class WriteMeter(ServerOptions options, LimitTable table, TimeProvider time)
 {
     /// <summary>The pause after an expensive write is the duration of its turn divided by this, if there are other writes.</summary>
     private const int PauseDivisor = 3;
@@ -54,7 +54,7 @@ internal sealed class WriteMeter(ServerOptions options, CallerAccounts accounts,
         }
 
         var limits = new WriteLimits(
-            (long)(options.Memory.WriteBytes * accounts.KeptWritePart), options.MaxRequestKeys > 0 ? options.MaxRequestKeys : null,
+            table.WriteMemory.Capacity, options.MaxRequestKeys > 0 ? options.MaxRequestKeys : null,
             ResponseBudget.GetCopies(context));
         int? rescannedKeysMax = null;
         RpcErrors.ThrowIfError(
@@ -106,7 +106,15 @@ internal sealed class WriteMeter(ServerOptions options, CallerAccounts accounts,
             var isRescanning = rescannedKeysMax is { } keys && view.CheckFootprint(command, new(long.MaxValue, keys)) is not null;
             RpcErrors.ThrowIfError(isRescanning ? StoreError.TooManyScans : null);
             var cost = view.Measure(command, limits);
-            RpcErrors.ThrowIfError(cost.Check(limits));
+            table.WriteMemory.Allows(cost.MemoryBytes);
+            var error = cost.Check(limits);
+            if (error is not null && error == StoreError.WriteTooLarge(limits.Bytes))
+            {
+                throw table.WriteMemory.Refuse(
+                    Call.Of(context).Caller, LimitErrors.WriteTooLarge(error, table.WriteMemory.Size - limits.Bytes));
+            }
+
+            RpcErrors.ThrowIfError(error);
             return cost;
         }
     }

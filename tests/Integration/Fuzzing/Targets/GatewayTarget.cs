@@ -22,6 +22,8 @@ internal sealed class GatewayTarget : IFuzzTarget
 {
     private const int BytesMax = 32 * 1024;
 
+    private static readonly LimitTable Limits = new(new());
+
     private static readonly MessageDescriptor[] Types =
     [
         RangeRequest.Descriptor, PutRequest.Descriptor, TxnRequest.Descriptor, WatchRequest.Descriptor, LeaseGrantRequest.Descriptor,
@@ -68,7 +70,7 @@ internal sealed class GatewayTarget : IFuzzTarget
         var half = body.Length / 2;
         await pipe.Writer.WriteAsync(body.AsMemory(0, half));
         using var room = new MemoryBudget(BytesMax).CreateReservation(new(new FeatureCollection()));
-        using var arriving = new RequestBodyReader(pipe.Reader, room, TimeProvider.System);
+        using var arriving = new RequestBodyReader(pipe.Reader, room, Limits.RequestPause, TimeProvider.System);
         await using var values = GatewayJson.ReadValuesAsync(arriving, type, BytesMax).GetAsyncEnumerator();
         var next = values.MoveNextAsync();
         await pipe.Writer.WriteAsync(body.AsMemory(half));

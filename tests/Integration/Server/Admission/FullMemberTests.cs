@@ -63,7 +63,7 @@ public sealed class FullMemberTests : IDisposable
 
         // The connections have borrowed the memory for a large write, and return it when they close.
         var tooLarge = await Assert.ThrowsAsync<RpcException>(() => first.DeleteAsync("large/"));
-        Assert.Contains("more than 8 MiB of memory", tooLarge.Status.Detail, StringComparison.Ordinal);
+        Assert.Matches("more than 8 MiB of memory.*client connections hold a further 16 MiB", tooLarge.Status.Detail);
         Dispose();
         await LocalCluster.WaitUntilAsync(
             "the write fits", cluster.Members[0], async () => (await first.DeleteAsync("large/")).Deleted == 15_000);

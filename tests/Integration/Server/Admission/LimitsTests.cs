@@ -52,7 +52,8 @@ public sealed class LimitsTests
 
         var load = await new Protocol.V1.Tenants.TenantsClient(channel).LoadAsync(new(), cancellationToken: Stop);
         Assert.Matches(@"\n- +127.0.0.1 +\d+ +106 +\d+ +106 +[\d.]+ MiB", TenantTables.Format(load));
-        await Until.TrueAsync("the log names the client", () => member.Process!.Output.Contains("Refusing further streams of 127.0.0.1"));
+        Assert.Matches(@" Watch .* open_calls \(refused\)\n", TenantTables.Format(load));
+        await Until.TrueAsync("the log names the client", () => member.Process!.Output.Contains("open_calls has refused 127.0.0.1"));
         streams.ForEach(stream => stream.Dispose());
         await LocalCluster.WaitUntilAsync("streams are accepted again", member, async () =>
         {

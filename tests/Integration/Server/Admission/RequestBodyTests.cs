@@ -19,6 +19,9 @@ public sealed class RequestBodyTests
     private static readonly string[] SingleRequestMethods =
         ["etcdserverpb.KV/Put", "etcdserverpb.Maintenance/Snapshot", "grpc.health.v1.Health/Watch"];
 
+    private static readonly Limit Pause = new LimitTable(new()).RequestPause;
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(Pause.Capacity);
+
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -26,7 +29,7 @@ public sealed class RequestBodyTests
     {
         var (time, budget, pipe) = (new FakeTimeProvider(), new MemoryBudget(1 << 20), new Pipe());
         using (var reservation = budget.CreateReservation(new(new FeatureCollection())))
-        using (var body = new RequestBodyReader(pipe.Reader, reservation, time))
+        using (var body = new RequestBodyReader(pipe.Reader, reservation, Pause, time))
         {
             await pipe.Writer.WriteAsync(new byte[8 * 1024], Stop);
             Assert.True(await body.TryReadAsync());
@@ -34,7 +37,7 @@ public sealed class RequestBodyTests
             body.AdvanceTo(body.Buffer.Start);
             var more = body.TryReadAsync();
             Assert.False(more.IsCompleted);
-            time.Advance(RequestBodyReader.Interval);
+            time.Advance(Interval);
             Assert.False(await more);
             Assert.Equal(StatusCode.DeadlineExceeded, body.Rejection.StatusCode);
         }
@@ -47,10 +50,10 @@ public sealed class RequestBodyTests
     {
         var (time, pipe) = (new FakeTimeProvider(), new Pipe(new PipeOptions(pauseWriterThreshold: 0)));
         using var reservation = new MemoryBudget(1 << 20).CreateReservation(new(new FeatureCollection()));
-        using var body = new RequestBodyReader(pipe.Reader, reservation, time);
+        using var body = new RequestBodyReader(pipe.Reader, reservation, Pause, time);
         for (var part = 1; part <= 20; part++)
         {
-            time.Advance(RequestBodyReader.Interval * 0.9);
+            time.Advance(Interval * 0.9);
             await pipe.Writer.WriteAsync(new byte[RequestBodyReader.IntervalBytesMin], Stop);
             Assert.True(await body.TryReadAsync());
             Assert.Equal(part * RequestBodyReader.IntervalBytesMin, body.Buffer.Length);
@@ -63,14 +66,14 @@ public sealed class RequestBodyTests
     {
         var (time, budget, pipe) = (new FakeTimeProvider(), new MemoryBudget(1 << 20), new Pipe());
         using var reservation = budget.CreateReservation(new(new FeatureCollection()));
-        using var body = new RequestBodyReader(pipe.Reader, reservation, time, isStream: true);
+        using var body = new RequestBodyReader(pipe.Reader, reservation, Pause, time, isStream: true);
         await pipe.Writer.WriteAsync(new byte[16 * 1024], Stop);
         Assert.True(await body.TryReadAsync());
         Assert.Equal(16 * 1024, budget.ReservedBytes);
         body.AdvanceTo(body.Buffer.GetPosition(11 * 1024));
         Assert.Equal(5 * 1024, budget.ReservedBytes);
         var more = body.TryReadAsync();
-        time.Advance(10 * RequestBodyReader.Interval);
+        time.Advance(10 * Interval);
         await pipe.Writer.WriteAsync(new byte[1], Stop);
         Assert.True(await more);
     }
@@ -82,7 +85,7 @@ public sealed class RequestBodyTests
         var text = $$$"""{"compare":[{{{string.Join(',', Enumerable.Repeat("""{"key":"YQ=="}""", 1000))}}}]}""";
         var reader = new PartReader(text, bytesEach: 15);
         using var reservation = new MemoryBudget(1 << 20).CreateReservation(new(new FeatureCollection()));
-        using var body = new RequestBodyReader(reader, reservation, TimeProvider.System);
+        using var body = new RequestBodyReader(reader, reservation, Pause, TimeProvider.System);
         var values = 0;
         await foreach (var value in GatewayJson.ReadValuesAsync(body, Protocol.Etcd.TxnRequest.Descriptor, 1 << 20))
         {

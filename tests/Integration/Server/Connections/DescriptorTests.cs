@@ -27,7 +27,7 @@ public sealed class DescriptorTests
 
         var scrape = await Scrape.ReadAsync(listener == "client" ? member.MetricsUrl : member.ClientUrl);
         Assert.InRange(scrape[$"raft_server_connections_rejected_total{{listener=\"{listener}\"}}"], 1, 600);
-        var warning = listener == "client" ? "Refusing further connections of 127.0.0.1" : $"Rejecting {listener} connections";
+        var warning = $"The limit {listener}_connections has refused 127.0.0.1";
         await Until.TrueAsync("the limit is logged", () => member.Process!.Output.Contains(warning));
         leaked.ForEach(static connection => connection.Dispose());
         using var http = new HttpClient();

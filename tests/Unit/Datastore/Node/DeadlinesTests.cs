@@ -37,7 +37,7 @@ public sealed class DeadlinesTests
 
     private PendingProposal Add(long deadline)
     {
-        Assert.True(_limiter.TryAdmit(0));
+        Assert.Null(_limiter.Admit(0));
         var proposal = new PendingProposal(static _ => { }, TaskCreationOptions.None, _limiter, deadline, bytes: 0);
         _deadlines.Add(proposal);
         return proposal;

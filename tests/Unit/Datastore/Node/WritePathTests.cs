@@ -100,7 +100,7 @@ public sealed class WritePathTests
         var leader = cluster.Leader;
         var accepted = Enumerable.Range(0, 10).Select(i => leader.Put($"k{i}", "v")).ToList();
         var rejected = leader.Put("rejected", "v");
-        Assert.Equal(NodeError.TooManyRequests, Assert.IsType<RequestRejectedException>(rejected.Exception?.InnerException).Error);
+        Assert.Equal(NodeError.TooManyPendingRequests, Assert.IsType<RequestRejectedException>(rejected.Exception?.InnerException).Error);
         foreach (var member in cluster.Running)
             member.Log.IsPaused = false;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Limits;
 using Raft.Server.Limits.Requests;
 using Raft.Server.Options;
@@ -10,9 +10,11 @@ namespace Raft.ServerComponents.Tests;
 
 public sealed class CallerAccountsTests
 {
-    private readonly CallerAccounts _accounts = new(
-        new ServerOptions { Memory = new(256L << 20) }, connectionsMax: 100_000, static () => 0, TimeProvider.System,
-        NullLogger<CallerAccounts>.Instance);
+    private readonly LimitTable _limits = TestLimits.Create(mebibytes: 256);
+    private readonly Caller _caller = new(new FeatureCollection());
+    private readonly CallerAccounts _accounts;
+
+    public CallerAccountsTests() => _accounts = new(_limits, new ServerOptions { Memory = new(256L << 20) }, static () => 0);
 
     [Fact]
     public void A_connection_leaves_streams_to_its_address_which_leaves_some_to_its_user_who_leaves_some_to_others()
@@ -30,18 +32,18 @@ public sealed class CallerAccountsTests
             leaking.ForEach(holder => TryStartStream(holder));
 
         Assert.True(TryStartStream(_accounts.Open(user: null, "other")));
-        Assert.All(leaking, holder => Assert.True(_accounts.MayStartShortCall(holder)));
+        Assert.All(leaking, holder => Assert.Null(_accounts.CheckShortCall(holder)));
     }
 
     [Fact]
     public void Leaked_connections_of_a_user_keep_out_no_other_user_at_the_same_address()
     {
         var open = new List<ConnectionAccount> { Connect()! };
-        while (open[^1].Identify("careless") is not null)
+        while (open[^1].Identify(_caller, "careless") is not null)
             open.Add(Connect()!);
         open.Add(Connect()!);
 
-        Assert.True(TryStartStream(open[^1].Identify("other")!));
+        Assert.True(TryStartStream(open[^1].Identify(_caller, "other")!));
         var top = _accounts.Read()[0];
         Assert.Equal(("careless", "127.0.0.1", open.Count - 2L), (top.User, top.Address, top.Connections));
         Assert.InRange(open.Count * (long)(MemoryLimits.TlsConnectionBytes + MemoryLimits.PrepaidBytes), 70 << 20, 88 << 20);
@@ -63,8 +65,9 @@ public sealed class CallerAccountsTests
     [Fact]
     public void A_thousand_agents_fit_into_the_least_memory_and_borrow_from_responses_and_writes()
     {
+        var loan = new MemoryLoan(_limits, _accounts);
         var keptParts = Enumerable.Range(1, 2_000).TakeWhile(address => Connect(address) is not null)
-            .Select(_ => (_accounts.KeptResponsePart, _accounts.KeptWritePart)).ToList();
+            .Select(_ => (loan.GetKeptResponsePart(), _limits.WriteMemory.GetKeptPart!())).ToList();
 
         Assert.InRange(keptParts.Count, 1_000, 1_050);
         Assert.Equal([(1, 1), (1 / 8.0, 1 / 3.0)], [keptParts[300], keptParts[^1]]);
@@ -77,7 +80,7 @@ public sealed class CallerAccountsTests
 
     private bool TryStartStream(Holder holder)
     {
-        var isAdmitted = _accounts.MayStartStream(holder);
+        var isAdmitted = _accounts.CheckStream(holder) is null;
         new CallLimiter.Place(holder, isStream: true).Charge(isAdmitted ? 1 : 0);
         return isAdmitted;
     }

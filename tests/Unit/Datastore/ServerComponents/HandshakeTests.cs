@@ -11,7 +11,7 @@ namespace Raft.ServerComponents.Tests;
 public sealed class HandshakeTests
 {
     private readonly FakeTimeProvider _time = new();
-    private readonly HandshakeTurns _turns = new(count: 1);
+    private readonly HandshakeTurns _turns = new(TestLimits.Create());
 
     [Fact]
     public async Task A_client_that_is_silent_or_slow_holds_no_turn_and_times_out()

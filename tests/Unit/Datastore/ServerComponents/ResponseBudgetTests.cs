@@ -23,7 +23,7 @@ public sealed class ResponseBudgetTests
     public ResponseBudgetTests()
     {
         _budget = new(_time, bytesMax: 2_000_000);
-        _reads = new(_budget, _time);
+        _reads = new(TestLimits.Create(), _budget, _time);
     }
 
     [Fact]

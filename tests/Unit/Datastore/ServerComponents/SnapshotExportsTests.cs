@@ -16,7 +16,7 @@ public sealed class SnapshotExportsTests
     {
         var time = new FakeTimeProvider();
         using var store = new ConcurrentStore(new InMemoryOrderedStore());
-        var pace = new StorePace(() => false, processors: 2, time);
+        var pace = new StorePace(() => false, TestLimits.Create().StoreWork, time);
         using var exports = new SnapshotExports(time);
         var stalled = Task.WhenAll(ExportAsync(Timeout.Infinite), ExportAsync(Timeout.Infinite));
 

@@ -147,7 +147,8 @@ public sealed class StorePaceTests
         Assert.Equal(SliceMs, (_time.GetUtcNow() - _time.Start).TotalMilliseconds);
     }
 
-    private StorePace CreatePace(bool hasQueue = true, int processors = 2) => new(() => hasQueue, processors, _time);
+    private StorePace CreatePace(bool hasQueue = true, int processors = 2) =>
+        new(() => hasQueue, TestLimits.Create(cores: processors).StoreWork, _time);
 
     private double[] Run(params StoreJob[] jobs) => Run(static () => { }, jobs);
 
