@@ -99,11 +99,7 @@ internal static class ServerApplication
         services.AddSingleton<CallerAuthenticator>();
         services.AddSingleton<AuthService>();
         services.AddSingleton<MemberHost>();
-        services.AddSingleton(provider =>
-        {
-            var writes = new Lazy<WriteGate>(provider.GetRequiredService<WriteGate>); // the gate needs the accounts too
-            return new CallerAccounts(provider.GetRequiredService<LimitTable>(), options, () => writes.Value.Waiting);
-        });
+        services.AddSingleton<CallerAccounts>();
         services.AddSingleton(new LimitTable(options));
         services.AddSingleton<LimitLog>();
         services.AddSingleton<LimitMetrics>();
@@ -122,7 +118,7 @@ internal static class ServerApplication
             var host = provider.GetRequiredService<MemberHost>();
             return new ReadScheduler(
                 provider.GetRequiredService<LimitTable>(), provider.GetRequiredService<ResponseBudget>(), TimeProvider.System,
-                options.Memory.Scans, () => host.Running?.Node.Status.Consensus.Commit.Value ?? 0);
+                () => host.Running?.Node.Status.Consensus.Commit.Value ?? 0);
         });
         services.AddSingleton<WriteMeter>();
         services.AddSingleton<WriteGate>();

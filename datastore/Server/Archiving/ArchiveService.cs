@@ -10,23 +10,26 @@ using Raft.Node;
 using Raft.Node.Ports;
 using Raft.Protocol.V1;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Archiving;
 
 /// <summary>Implements raft.v1.Archive. Its calls start once this member has applied all acknowledged writes.</summary>
-internal sealed class ArchiveService(MemberHost host, ServerOptions options, CallerAuthenticator callers, TimeProvider time)
-    : Archive.ArchiveBase, IDisposable
+internal sealed class ArchiveService(
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, LimitTable limits, TimeProvider time) : Archive.ArchiveBase
 {
     /// <summary>The minimum transfer rate. A snapshot may take one hour, plus the time that its transfer takes at this rate.</summary>
     private const long SnapshotBytesPerSecondMin = 1 << 20;
 
-    // Limit concurrent calls: snapshots and hashes keep obsolete store files on disk. Each log feed buffers one message.
-    private readonly SemaphoreSlim _snapshots = new(2);
-    private readonly SemaphoreSlim _hashes = new(4);
-    private readonly SemaphoreSlim _feeds = new(8);
+    private static readonly Status TooManyCalls = new(
+        StatusCode.ResourceExhausted, "raftserver: too many backup calls are in progress; retry later or use another member");
+
+    private readonly FairLimiter _snapshots = new(limits.BackupSnapshots), _hashes = new(limits.BackupHashes);
+    private readonly FairLimiter _feeds = new(limits.LogStreams);
 
     public override Task Snapshot(
         ArchiveSnapshotRequest request, IServerStreamWriter<ArchiveSnapshotResponse> responseStream, ServerCallContext context) =>
@@ -67,13 +70,6 @@ internal sealed class ArchiveService(MemberHost host, ServerOptions options, Cal
         RunAsync(_feeds, context, call => new LogFeed(call, responseStream, () => callers.RequireRootAsync(call.Member, context), time)
             .RunAsync(new LogIndex(request.StartIndex)));
 
-    public void Dispose()
-    {
-        _snapshots.Dispose();
-        _hashes.Dispose();
-        _feeds.Dispose();
-    }
-
     private static Task<StateHashes> HashAsync(ArchiveCall call, StoreView view, long revision) =>
         revision <= 0 ? call.HashAsync(view.HashState)
         : revision < view.CompactedRevision ? throw RpcErrors.Create(StoreError.Compacted)
@@ -102,16 +98,12 @@ internal sealed class ArchiveService(MemberHost host, ServerOptions options, Cal
     }
 
     /// <summary>Serves a call if it gets one of the slots.</summary>
-    private async Task RunAsync(SemaphoreSlim? slots, ServerCallContext context, Func<ArchiveCall, Task> serveAsync)
+    private async Task RunAsync(FairLimiter? slots, ServerCallContext context, Func<ArchiveCall, Task> serveAsync)
     {
         var stopping = host.Stopping;
         using var call = new ArchiveCall(host.Require(), time, context.CancellationToken, stopping);
-        if (slots is not null && !await slots.WaitAsync(TimeSpan.Zero))
-        {
-            throw new RpcException(new Status(
-                StatusCode.ResourceExhausted, "raftserver: too many backup calls are in progress; retry later or use another member"));
-        }
-
+        var caller = Call.Of(context).Caller;
+        using var slot = slots is null ? null : slots.TryAcquire(caller) ?? throw slots.Limit.Refuse(caller, TooManyCalls);
         try
         {
             await serveAsync(call);
@@ -123,10 +115,6 @@ internal sealed class ArchiveService(MemberHost host, ServerOptions options, Cal
         catch (Exception) when (call.HasTimedOut)
         {
             throw new RpcException(new Status(StatusCode.DeadlineExceeded, "raftserver: the client is reading the stream too slowly"));
-        }
-        finally
-        {
-            slots?.Release();
         }
     }
 }

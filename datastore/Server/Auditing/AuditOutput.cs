@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.Win32.SafeHandles;
+using Raft.Server.Limits;
 
 namespace Raft.Server.Auditing;
 

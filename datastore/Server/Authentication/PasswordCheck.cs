@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Net;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
+using Raft.Server.Calls;
 
 namespace Raft.Server.Authentication;
 
@@ -13,7 +13,7 @@ internal static class PasswordCheck
     /// <summary>Returns the reason for rejecting the login, or null if the password is correct.</summary>
     /// <exception cref="Grpc.Core.RpcException">Too many logins are pending.</exception>
     public static async Task<StoreError?> RunAsync(
-        AuthState auth, PasswordHashing passwords, AuthenticateRequest request, IPAddress? client, CancellationToken cancellation)
+        AuthState auth, PasswordHashing passwords, AuthenticateRequest request, Call call, CancellationToken cancellation)
     {
         if (!auth.IsEnabled)
         {
@@ -21,7 +21,8 @@ internal static class PasswordCheck
         }
 
         var user = auth.FindUser(request.Name);
-        var isCorrect = await passwords.MatchesAsync(request.Password, user?.PasswordHash.Memory ?? default, client, cancellation);
+        var isCorrect = await passwords.MatchesAsync(
+            request.Password, user?.PasswordHash.Memory ?? default, call.Caller, call.Deadline, cancellation);
         return isCorrect ? null
             : user is { NoPassword: true } ? AuthError.NoPasswordUser
             : AuthError.Failed;

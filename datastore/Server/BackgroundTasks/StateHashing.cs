@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Diagnostics.CodeAnalysis;
 using Raft.KeyValue;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Limits;
 using Raft.Server.Pacing;
 using Raft.Storage.Ordered;
 
@@ -14,13 +14,9 @@ namespace Raft.Server.BackgroundTasks;
 /// Computes hashes of this member's data for corruption checks, one at a time, and for clients. Each is computed on a separate thread, from
 /// a view of the store, so hashing does not block writes.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "A client's hash can outlive the member, and holds a semaphore.")]
-internal sealed class StateHashing(Node.Node node, StoreDamage damage, StorePace pace)
+internal sealed class StateHashing(Node.Node node, StoreDamage damage, StorePace pace, LimitTable limits)
 {
-    private const int RequestsMax = 4;
-
-    private readonly SemaphoreSlim _checks = new(1);
-    private readonly SemaphoreSlim _requests = new(RequestsMax);
+    private readonly FairLimiter _checks = new(limits.CorruptionHashes), _requests = new(limits.ClientHashes);
 
     /// <summary>Returns the revision range that can be hashed using the given view.</summary>
     public static HashRange GetRange(StoreView view) => new(view.Revision, view.CompactedRevision);
@@ -51,12 +47,13 @@ internal sealed class StateHashing(Node.Node node, StoreDamage damage, StorePace
     /// <param name="range">The range, which must not be empty.</param>
     /// <param name="isThrottled">Whether the hash yields to clients.</param>
     public Task<uint> HashAsync(StoreView view, HashRange range, bool isThrottled, CancellationToken cancellation) => RunAsync(
-        _checks, isThrottled ? StorePace.Patience : TimeSpan.Zero,
+        _checks, caller: null, isThrottled ? StorePace.Patience : TimeSpan.Zero,
         read => view.HashBetween(range.CompactedRevision, range.Revision, read).HashKv, cancellation);
 
     /// <summary>Computes a hash for a client.</summary>
-    public Task<StoreResult<HashKVResponse>> HashKvAsync(long revision, TimeSpan? timeout, CancellationToken cancellation) => RunAsync(
-        _requests, StorePace.GetPatience(timeout),
+    public Task<StoreResult<HashKVResponse>> HashKvAsync(
+        long revision, Caller caller, TimeSpan? timeout, CancellationToken cancellation) => RunAsync(
+        _requests, caller, StorePace.GetPatience(timeout),
         read =>
         {
             using var view = node.Store.OpenView();
@@ -64,18 +61,12 @@ internal sealed class StateHashing(Node.Node node, StoreDamage damage, StorePace
         },
         cancellation);
 
-    private async Task<T> RunAsync<T>(SemaphoreSlim turns, TimeSpan patience, Func<Action<int>, T> hash, CancellationToken cancellation)
+    private async Task<T> RunAsync<T>(
+        FairLimiter limiter, Caller? caller, TimeSpan patience, Func<Action<int>, T> hash, CancellationToken cancellation)
     {
         var job = pace.Begin(patience, cancellation);
-        await turns.WaitAsync(cancellation);
-        try
-        {
-            return await job.RunAsync(() => hash(_ => job.Yield()));
-        }
-        finally
-        {
-            turns.Release();
-        }
+        using var permit = await limiter.AcquireAsync(caller, amount: 1, cancellation);
+        return await job.RunAsync(() => hash(_ => job.Yield()));
     }
 
     /// <summary>

@@ -19,6 +19,11 @@ internal enum CallEffect
     Applied,
 }
 
+internal sealed record CallTrace(string? Parent, string? State);
+
+/// <summary>The size of a response that is sent in parts, and the time for which it has waited for its client.</summary>
+internal sealed record SentParts(long Bytes, TimeSpan ClientTime);
+
 /// <summary>
 /// The state of one call, stored as a feature of its request. The JSON gateway shares it with the gRPC call that it makes. Not thread-safe.
 /// </summary>
@@ -70,7 +75,7 @@ internal sealed class Call
     public bool HasEnded { get; private set; }
 
     /// <summary>The caller's W3C trace context. It is recorded only if traces are on.</summary>
-    public (string? Parent, string? State) Trace { get; set; }
+    public CallTrace? Trace { get; set; }
 
     /// <summary>The first key that the call has accessed, or empty.</summary>
     public ByteString Key { get; private set; } = ByteString.Empty;
@@ -78,8 +83,8 @@ internal sealed class Call
     /// <summary>The size of the key-value requests and of streamed responses.</summary>
     public long Bytes { get; set; }
 
-    /// <summary>The size of a response that was sent in parts, and the time for which it has waited for its client.</summary>
-    public (long Bytes, TimeSpan ClientTime)? SentList { get; set; }
+    /// <summary>Null unless the response is sent in parts.</summary>
+    public SentParts? SentParts { get; set; }
 
     public static Call Begin(HttpContext context, MethodPolicy policy)
     {

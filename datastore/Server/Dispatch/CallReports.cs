@@ -18,7 +18,7 @@ internal sealed class CallReports(CallAccounting accounting, CallAudit audit, Ca
         if (audit.IsOn)
             call.Caller.Certificate = context.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
         if (tracer.IsOn)
-            call.Trace = (context.Request.Headers.TraceParent, context.Request.Headers.TraceState);
+            call.Trace = new(context.Request.Headers.TraceParent, context.Request.Headers.TraceState);
     }
 
     /// <summary>Reports a call whose status is in its gRPC response. Call this before the server finishes the response.</summary>
@@ -29,7 +29,7 @@ internal sealed class CallReports(CallAccounting accounting, CallAudit audit, Ca
         var responseBytes = 0L;
         if (isUnary && code == StatusCode.OK)
         {
-            metrics!.Sent(responseBytes = call.SentList?.Bytes ?? GrpcStatus.UnsentMessageBytes(context));
+            metrics!.Sent(responseBytes = call.SentParts?.Bytes ?? GrpcStatus.UnsentMessageBytes(context));
         }
         else if (metrics is not null && code is StatusCode.OK or StatusCode.Cancelled or StatusCode.Unknown or StatusCode.Internal
             && context.RequestAborted.IsCancellationRequested)
@@ -53,7 +53,7 @@ internal sealed class CallReports(CallAccounting accounting, CallAudit audit, Ca
         if (metrics is not null)
         {
             // As in etcd, the duration of a unary call excludes the wait for its client.
-            var clientTime = metrics.Type == MethodType.Unary ? call.SentList?.ClientTime : null;
+            var clientTime = metrics.Type == MethodType.Unary ? call.SentParts?.ClientTime : null;
             var duration = Stopwatch.GetElapsedTime(call.Started) - (clientTime ?? TimeSpan.Zero);
             metrics.End(status.StatusCode, duration, call.Phases[CallPhase.Reading].Time);
             accounting.Complete(call, metrics.Type, duration, responseBytes);

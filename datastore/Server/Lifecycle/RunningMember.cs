@@ -47,7 +47,7 @@ internal sealed class RunningMember : IAsyncDisposable
         Pace = new StorePace(() => node.HasQueue || ThreadPool.PendingWorkItemCount > processors, limits.StoreWork, time);
         MemberConfiguration.ReportUse(limits, node, Pace);
         log.Synced = Pace.Delay.Add;
-        Hashing = new StateHashing(node, store.Damage, Pace);
+        Hashing = new StateHashing(node, store.Damage, Pace, limits);
         _tasks = new BackgroundTaskRunner(time, _logger);
         _spaceWait = spaceWait;
         _space = new SpaceKeeper(node, store, () => log.SpareBytes, options.QuotaBackendBytes, time, _logger);

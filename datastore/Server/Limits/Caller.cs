@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -9,13 +10,15 @@ namespace Raft.Server.Limits;
 /// <summary>The origin of a call, for all limits and reports.</summary>
 internal sealed class Caller(IFeatureCollection features)
 {
+    private const int Ipv6NetworkBytes = 8;
+
     private readonly IHttpConnectionFeature? _connection = features.Get<IHttpConnectionFeature>();
     private readonly ConnectionAccount? _account = features.Get<ConnectionAccount>();
 
     /// <summary>Null until a token or a certificate has identified the caller.</summary>
     public string? User { get; set; }
 
-    /// <summary>Null for a Unix socket. Logins take turns by address, because they have no user yet.</summary>
+    /// <summary>Null for a Unix socket.</summary>
     public IPAddress? Address => _connection?.RemoteIpAddress;
 
     public int Port => _connection?.RemotePort ?? 0;
@@ -35,9 +38,6 @@ internal sealed class Caller(IFeatureCollection features)
 
     public CallLimits Limits => MetLimits ??= new();
 
-    /// <summary>The key under which the caller takes turns with others: its user, or else its connection.</summary>
-    public string Key => User ?? _connection?.ConnectionId ?? "";
-
     /// <summary>The name under which the caller is reported: its user, or else its address.</summary>
     public string Name => User ?? Host;
 
@@ -50,10 +50,34 @@ internal sealed class Caller(IFeatureCollection features)
     /// <summary>The address as text.</summary>
     public string Host => _account?.Owner.Address ?? NameOf(Address);
 
+    /// <summary>Returns the key of the caller's share of a limit.</summary>
+    public CallerKey GetKey(Sharing sharing) => sharing switch
+    {
+        Sharing.UserTurns => new(User ?? _connection?.ConnectionId),
+        Sharing.TenantPlaces => new(User ?? MetLimits?.Tenant ?? _connection?.ConnectionId),
+        Sharing.AddressTurns or Sharing.AddressPlaces => new(Name: null, NetworkOf(Address)),
+
+        // The user separates the tenants behind a proxy, and the address the hosts of one user. A request arrives before its user is known,
+        // and then counts for the user of its connection.
+        Sharing.ThreeQuarters => new(User ?? Holder?.User, Address),
+        _ => default,
+    };
+
     /// <param name="address">Null for a Unix socket.</param>
     public static string NameOf(IPAddress? address) =>
         address is null ? "local" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
+
+    /// <summary>A single IPv6 host can usually use every address of its /64 network.</summary>
+    private static IPAddress? NetworkOf(IPAddress? address) => address switch
+    {
+        { IsIPv4MappedToIPv6: true } => address.MapToIPv4(),
+        { AddressFamily: AddressFamily.InterNetworkV6 } => new([.. address.GetAddressBytes()[..Ipv6NetworkBytes], .. new byte[8]]),
+        _ => address,
+    };
 }
+
+/// <summary>See <see cref="Caller.GetKey"/>.</summary>
+internal readonly record struct CallerKey(string? Name, IPAddress? Address = null);
 
 /// <summary>See <see cref="Caller.Share"/>.</summary>
 internal readonly record struct MemoryShare(string? User, IPAddress? Address);

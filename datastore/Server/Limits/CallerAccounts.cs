@@ -20,11 +20,10 @@ internal sealed class CallerAccounts
     private readonly Holder _total = new(parent: null, multiple: 0);
     private readonly Dictionary<(string? User, string? Address), Holder> _holders = [];
     private readonly LimitTable _limits;
-    private readonly Func<int> _waitingWrites;
 
-    public CallerAccounts(LimitTable limits, ServerOptions options, Func<int> waitingWrites)
+    public CallerAccounts(LimitTable limits, ServerOptions options)
     {
-        (_limits, _waitingWrites, ConnectionsPrepay) = (limits, waitingWrites, options.OpenCallsMax >= options.Memory.OpenCalls);
+        (_limits, ConnectionsPrepay) = (limits, options.OpenCallsMax >= options.Memory.OpenCalls);
         limits.OpenCalls.GetUsed = () => _total[Resource.Streams] + ShortCalls;
         limits.ConnectionMemory.GetUsed = () => LastingBytes + (ShortCalls * MemoryLimits.CallBytes);
     }
@@ -38,7 +37,7 @@ internal sealed class CallerAccounts
     public long Streams => CountStreams(_total);
 
     /// <summary>Writes that wait have their own limit, so that they cannot keep other calls out.</summary>
-    private long ShortCalls => Math.Max(0, _total[Resource.ShortCalls] - _waitingWrites());
+    private long ShortCalls => Math.Max(0, _total[Resource.ShortCalls] - _limits.WaitingWrites.Used);
 
     /// <summary>Returns a new holder for a user's share of one connection. Pass it to <see cref="Close"/> in the end.</summary>
     /// <param name="user">Null if the user is not known. The address is then judged by itself.</param>

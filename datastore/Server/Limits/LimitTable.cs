@@ -16,6 +16,7 @@ internal sealed class LimitTable(ServerOptions options, DescriptorLimits descrip
     private const string Waits = "waits", Closed = "closed connection", Canceled = "canceled watch";
     private const string Exhausted = "`ResourceExhausted`", Unavailable = "`Unavailable`";
     private const string SlowReaders = "Find the clients that read slowly, or add memory.";
+    private const string OtherMember = "Retry later, or use another member.";
 
     public LimitTable(ServerOptions options)
         : this(options, DescriptorLimits.Detected, Environment.ProcessorCount, [])
@@ -57,11 +58,44 @@ internal sealed class LimitTable(ServerOptions options, DescriptorLimits descrip
         rows, "request_pause", "memory of incomplete requests; the next 16 KiB must arrive in this time", 10, Seconds, Sharing.PerCall,
         "`DeadlineExceeded`", "Check the client and its network.");
 
+    public Limit PasswordHashes { get; } = Add(
+        rows, "password_hashes", "CPU time", Math.Max(1, cores / 2), Count, Sharing.AddressTurns,
+        $"{Waits}; {Unavailable} if its deadline is too near",
+        "Use certificates instead of passwords, lengthen the timeout of logins, or add cores.");
+
+    public Limit WaitingLogins { get; } = Add(
+        rows, "waiting_logins", "open calls of other clients", Math.Max(256, options.OpenCallsMax / 4), Count, Sharing.AddressPlaces,
+        Unavailable, "Use certificates instead of passwords, or add cores.");
+
+    public Limit LeaseRenewals { get; } = Add(
+        rows, "lease_renewals", "pending requests of other clients", 2_000, Count, Sharing.None, Waits,
+        "Renew less often, or use fewer leases.");
+
     // ---- Writes ----
+
+    public Limit WaitingWrites { get; } = Add(
+        rows, "waiting_writes", "memory", options.OpenCallsMax, Count, Sharing.TenantPlaces, Exhausted,
+        "Send fewer writes at a time, or remove the cause of their wait.");
+
+    public Limit WaitingWriteMemory { get; } = Add(
+        rows, "waiting_write_memory", "memory", options.Memory.RequestBytes, Bytes, Sharing.TenantPlaces, Exhausted,
+        "Send fewer large writes at a time, or add memory.");
+
+    public Limit ExpensiveWrites { get; } = Add(
+        rows, "expensive_writes", "latency of other writes", 1, Count, Sharing.UserTurns, Waits,
+        "Delete or compare fewer keys in one request.");
 
     public Limit WriteMemory { get; } = Add(
         rows, "write_memory", "memory of a write for the pairs that it deletes, replaces or returns", options.Memory.WriteBytes, Bytes,
         Sharing.PerCall, Exhausted, "Write in parts, omit prev_kv, or add memory. Many connections lower this limit.");
+
+    public Limit WriteRate { get; } = Add(
+        rows, "write_rate", "the write rates of quotas; each quota lets one write pay at a time", 1, Bytes, Sharing.UserTurns, Waits,
+        "Write less, or raise the write rate of the quota.");
+
+    public Limit WriteWindow { get; } = Add(
+        rows, "write_window", "fairness, because the log cannot reorder writes", 2 << 20, Bytes, Sharing.UserTurns, Waits,
+        "Write less, or use faster disks.");
 
     public Limit PendingRequests { get; } = Add(
         rows, "pending_requests", "memory of writes and linearizable reads", 20_000, Count, Sharing.None, Exhausted,
@@ -77,6 +111,14 @@ internal sealed class LimitTable(ServerOptions options, DescriptorLimits descrip
         "Check the disks and the network of the followers.");
 
     // ---- Reads ----
+
+    public Limit ExpensiveReads { get; } = Add(
+        rows, "expensive_reads", "threads and memory of long scans", Math.Min(4 * cores, options.Memory.Scans), Count, Sharing.UserTurns,
+        Waits, "List less often, or add cores and memory.");
+
+    public Limit ReadCores { get; } = Add(
+        rows, "read_cores", "one core for writes", Math.Max(1, cores - 1), Count, Sharing.UserTurns, Waits,
+        "List less often, or add cores.");
 
     public Limit ReadDuration { get; } = Add(
         rows, "read_duration", "purging of deleted entries, which an open read prevents", 30, Seconds, Sharing.PerCall, Exhausted,
@@ -109,7 +151,28 @@ internal sealed class LimitTable(ServerOptions options, DescriptorLimits descrip
     public Limit UnsentEvents { get; } = Add(
         rows, "unsent_events", "memory", options.Memory.UnsentEvents, Count, Sharing.None, Unavailable, SlowReaders);
 
+    public Limit WatchSenders { get; } = Add(
+        rows, "watch_senders", "the queue of the thread pool", 64, Count, Sharing.None, "late events", "Add cores.");
+
     // ---- Work on the whole store ----
+
+    public Limit SnapshotExports { get; } = Add(
+        rows, "snapshot_exports", "memory of `etcdctl snapshot save`", 2, Count, Sharing.None, Exhausted, OtherMember);
+
+    public Limit BackupSnapshots { get; } = Add(
+        rows, "backup_snapshots", "disk space of obsolete files", 2, Count, Sharing.None, Exhausted, OtherMember);
+
+    public Limit BackupHashes { get; } = Add(
+        rows, "backup_hashes", "disk space of obsolete files", 4, Count, Sharing.None, Exhausted, OtherMember);
+
+    public Limit LogStreams { get; } = Add(
+        rows, "log_streams", "memory of log archives", 8, Count, Sharing.None, Exhausted, OtherMember);
+
+    public Limit ClientHashes { get; } = Add(
+        rows, "client_hashes", "CPU time", 4, Count, Sharing.None, Waits, "Request fewer hashes at a time.");
+
+    public Limit CorruptionHashes { get; } = Add(
+        rows, "corruption_hashes", "CPU time", 1, Count, Sharing.None, Waits, "Lengthen --corrupt-check-time.");
 
     public Limit StoreWork { get; } = Add(
         rows, "store_work", "CPU time of clients, while jobs delay them", 25 * Math.Clamp(cores, 2, 20), PercentOfCore, Sharing.None,

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Net;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
@@ -153,7 +152,8 @@ internal sealed class AuthService(
         var user = GetAuth(host.Require()).FindUser(name) ?? throw RpcErrors.Create(AuthError.UserNotFound);
         var isCurrent = password.Length == 0 || user.PasswordHash.IsEmpty
             ? password.Length == 0 && user.PasswordHash.IsEmpty
-            : await passwords.MatchesAsync(password, user.PasswordHash.Memory, GetClient(context), context.CancellationToken);
+            : await passwords.MatchesAsync(
+                password, user.PasswordHash.Memory, Call.Of(context).Caller, login: null, context.CancellationToken);
         if (isCurrent)
         {
             return false;
@@ -253,7 +253,7 @@ internal sealed class AuthService(
     /// </summary>
     private async Task CheckPasswordAsync(AuthState auth, AuthenticateRequest request, ServerCallContext context)
     {
-        var rejection = await PasswordCheck.RunAsync(auth, passwords, request, GetClient(context), context.CancellationToken);
+        var rejection = await PasswordCheck.RunAsync(auth, passwords, request, Call.Of(context), context.CancellationToken);
         if (rejection == AuthError.Failed && auth.FindUser(request.Name) is not null)
         {
             logger.WrongPassword(request.Name);
@@ -262,8 +262,7 @@ internal sealed class AuthService(
         RpcErrors.ThrowIfError(rejection);
     }
 
-    private static IPAddress? GetClient(ServerCallContext context) => Call.Of(context).Caller.Address;
-
     private async Task<string> HashAsync(string password, ServerCallContext context) =>
-        await passwords.HashAsync(password, GetClient(context), context.CancellationToken) ?? throw new RpcException(PasswordTooLong);
+        await passwords.HashAsync(password, Call.Of(context).Caller, context.CancellationToken)
+        ?? throw new RpcException(PasswordTooLong);
 }

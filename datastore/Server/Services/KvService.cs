@@ -142,7 +142,7 @@ internal sealed class KvService(
             member.Node.Store.Operations.Count(new RangeResponse());
             var call = Call.Of(context);
             call.Response = new RangeResponse { Header = sender.Header };
-            call.SentList = (sender.SentBytes, sender.ClientTime);
+            call.SentParts = new(sender.SentBytes, sender.ClientTime);
             call.Phases.EndReading(sender.ClientTime);
         }
         catch (Exception error) when (error is not RpcException)

@@ -81,8 +81,9 @@ internal sealed class LeaseService(
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
+            var caller = Call.Of(context).Caller;
             var stream = new LeaseRenewals(
-                requestStream, responseStream, (request, stop) => renewals.StartAsync(() => RenewAsync(member, request), stop));
+                requestStream, responseStream, (request, stop) => renewals.StartAsync(caller, () => RenewAsync(member, request), stop));
             await stream.RunAsync(ended.Token);
         }
         catch (Exception error) when (RpcErrors.FromRejection(error, context.GetHttpContext()) is { } status)

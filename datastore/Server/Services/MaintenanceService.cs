@@ -166,7 +166,7 @@ internal sealed class MaintenanceService(
         try
         {
             await exports.SendAsync(
-                member.Node.Store,
+                Call.Of(context).Caller, member.Node.Store,
                 () => member.Pace.Begin(StorePace.GetPatience(Call.Of(context).Deadline.Remaining), context.CancellationToken),
                 (chunk, ended) =>
                 {
@@ -225,7 +225,8 @@ internal sealed class MaintenanceService(
 
     private static async Task<HashKVResponse> HashAsync(RunningMember member, long revision, ServerCallContext context)
     {
-        var result = await member.Hashing.HashKvAsync(revision, Call.Of(context).Deadline.Remaining, context.CancellationToken);
+        var call = Call.Of(context);
+        var result = await member.Hashing.HashKvAsync(revision, call.Caller, call.Deadline.Remaining, context.CancellationToken);
         RpcErrors.ThrowIfError(result.Error);
         result.Response!.Header = member.CompleteHeader(result.Response.Header);
         return result.Response;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Grpc.Core;
 using Raft.Backup.Bolt;
 using Raft.Protocol.Etcd;
 using Raft.Server.Limits;
@@ -10,49 +9,36 @@ using Raft.Serving;
 namespace Raft.Server.Snapshots;
 
 /// <summary>Streams snapshots in etcd's format. Each export needs memory for sorting, so only a few run at a time.</summary>
-internal sealed class SnapshotExports(TimeProvider time) : IDisposable
+internal sealed class SnapshotExports(LimitTable limits, TimeProvider time)
 {
-    private const int ExportsMax = 2;
-
     /// <summary>How long a client may stop reading. A stalled call holds a slot and prevents obsolete data from being deleted.</summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(5);
 
-    private readonly SemaphoreSlim _slots = new(ExportsMax);
+    private readonly FairLimiter _slots = new(limits.SnapshotExports);
 
     public async Task SendAsync(
-        ConcurrentStore store, Func<StoreJob> beginJob, Func<SnapshotResponse, CancellationToken, Task> sendAsync,
+        Caller caller, ConcurrentStore store, Func<StoreJob> beginJob, Func<SnapshotResponse, CancellationToken, Task> sendAsync,
         CancellationToken cancellationToken)
     {
         using var stalled = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stalled.Token);
-        if (!await _slots.WaitAsync(TimeSpan.Zero, cancellationToken))
+        using var slot = _slots.TryAcquire(caller) ?? throw _slots.Limit.Refuse(caller, LimitErrors.TooManyCalls);
+        using var view = store.OpenView();
+        using var checksum = new SnapshotChecksum();
+
+        // The checksum can take as long as reading, so they have a job each. Reading is only one batch ahead of sending, so a slow
+        // client occupies no thread.
+        var (reading, hashing) = (beginJob(), beginJob());
+        using var batches = EtcdSnapshotExport.ReadBatches(view, reading.Yield).GetEnumerator();
+        for (var hasBatch = await reading.RunAsync(batches.MoveNext); hasBatch;)
         {
-            throw new RpcException(LimitErrors.TooManyCalls);
+            var batch = batches.Current;
+            var next = reading.RunAsync(batches.MoveNext);
+            await Task.WhenAll(hashing.RunAsync(() => batch.ForEach(checksum.Add)), SendBatchAsync(batch, view.Revision), next);
+            hasBatch = await next;
         }
 
-        try
-        {
-            using var view = store.OpenView();
-            using var checksum = new SnapshotChecksum();
-
-            // The checksum can take as long as reading, so they have a job each. Reading is only one batch ahead of sending, so a slow
-            // client occupies no thread.
-            var (reading, hashing) = (beginJob(), beginJob());
-            using var batches = EtcdSnapshotExport.ReadBatches(view, reading.Yield).GetEnumerator();
-            for (var hasBatch = await reading.RunAsync(batches.MoveNext); hasBatch;)
-            {
-                var batch = batches.Current;
-                var next = reading.RunAsync(batches.MoveNext);
-                await Task.WhenAll(hashing.RunAsync(() => batch.ForEach(checksum.Add)), SendBatchAsync(batch, view.Revision), next);
-                hasBatch = await next;
-            }
-
-            await SendBatchAsync([checksum.Complete()], view.Revision);
-        }
-        finally
-        {
-            _slots.Release();
-        }
+        await SendBatchAsync([checksum.Complete()], view.Revision);
 
         async Task SendBatchAsync(List<SnapshotResponse> batch, long revision)
         {
@@ -65,6 +51,4 @@ internal sealed class SnapshotExports(TimeProvider time) : IDisposable
             }
         }
     }
-
-    public void Dispose() => _slots.Dispose();
 }

@@ -55,7 +55,7 @@ internal sealed class CallTracer : IDisposable
 
     public void End(Call call, StatusCode code)
     {
-        var hasParent = ActivityContext.TryParse(call.Trace.Parent, call.Trace.State, isRemote: true, out var parent);
+        var hasParent = ActivityContext.TryParse(call.Trace?.Parent, call.Trace?.State, isRemote: true, out var parent);
         if (!hasParent && !_startsTraces)
             return;
 

@@ -6,16 +6,9 @@ namespace Raft.Server.Limits.Reads;
 /// Runs expensive reads on dedicated threads and limits their concurrency. If these reads ran on the thread pool, a few clients could delay
 /// all other requests, including health checks and peer traffic.
 /// </summary>
-/// <param name="scansMax">The number of concurrent scans that fit into memory.</param>
 /// <param name="getCommitIndex">Shows whether there are writes, for which the reads then leave one core.</param>
-internal sealed class ExpensiveReadLimiter(int scansMax, Func<ulong> getCommitIndex, TimeProvider time)
+internal sealed class ExpensiveReadLimiter(LimitTable limits, Func<ulong> getCommitIndex, TimeProvider time)
 {
-    /// <summary>
-    /// The maximum number of concurrent expensive reads. Several are allowed per core, so that a single long-running read cannot block the
-    /// rest.
-    /// </summary>
-    public static readonly int ReadsMax = 4 * Environment.ProcessorCount;
-
     /// <summary>The most further threads for one read. More would read faster than one connection can send.</summary>
     private const int HelpersMax = 3;
 
@@ -27,8 +20,10 @@ internal sealed class ExpensiveReadLimiter(int scansMax, Func<ulong> getCommitIn
 
     private static readonly TimeSpan RecentTime = TimeSpan.FromSeconds(1);
 
-    private readonly WeightedTurns _slots = new(Math.Min(ReadsMax, scansMax));
-    private readonly WeightedTurns _cores = new(Math.Max(1, Environment.ProcessorCount - 1));
+    /// <summary>There are several for each core, so that a single long read cannot block the rest.</summary>
+    private readonly FairLimiter _slots = new(limits.ExpensiveReads);
+
+    private readonly FairLimiter _cores = new(limits.ReadCores);
     private readonly Lock _lock = new();
     private int _threads;
     private ulong _commitIndex;
@@ -36,11 +31,11 @@ internal sealed class ExpensiveReadLimiter(int scansMax, Func<ulong> getCommitIn
 
     /// <summary>Runs the read as soon as a slot is free and it is the user's turn.</summary>
     /// <exception cref="OperationCanceledException">The client canceled the call while the read was queued.</exception>
-    public async Task<T> RunAsync<T>(string user, Func<T> read, CancellationToken cancellation)
+    public async Task<T> RunAsync<T>(Caller? caller, Func<T> read, CancellationToken cancellation)
     {
-        using var slot = await _slots.TakeAsync(user, cost: 1, cancellation);
+        using var slot = await _slots.AcquireAsync(caller, amount: 1, cancellation);
         Task<T> running;
-        using (HasRecentWrites() ? await _cores.TakeAsync(user, cost: 1, cancellation) : default)
+        using (HasRecentWrites() ? await _cores.AcquireAsync(caller, amount: 1, cancellation) : null)
         {
             running = StartThread(read);
             await ((Task)running).WaitAsync(CoreTimeMax, time, CancellationToken.None)
@@ -52,7 +47,7 @@ internal sealed class ExpensiveReadLimiter(int scansMax, Func<ulong> getCommitIn
 
     /// <summary>Runs the steps of a read on its own thread, and on further ones for as long as cores are spare.</summary>
     /// <param name="onProgress">Called on the read's own thread after each step. It can throw to cancel the read.</param>
-    public void Share(int count, Action<int> step, Action onProgress, Func<bool> hasOtherClients)
+    public void RunSteps(int count, Action<int> step, Action onProgress, Func<bool> hasOtherClients)
     {
         var (taken, hasWrites) = (0, HasRecentWrites());
         var helperCount = Math.Clamp(Math.Min(SpareCores(), count - 1), 0, HelpersMax);

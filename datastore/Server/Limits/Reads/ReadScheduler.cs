@@ -10,10 +10,9 @@ namespace Raft.Server.Limits.Reads;
 /// Runs reads whose cost is not known in advance. A read starts on the calling thread. If it turns out to be expensive, it is restarted in
 /// the background. If its response does not fit into the <see cref="ResponseBudget"/>, it is restarted once memory is available.
 /// </summary>
-internal sealed class ReadScheduler(
-    LimitTable limits, ResponseBudget budget, TimeProvider time, int scansMax = int.MaxValue, Func<ulong>? getCommitIndex = null)
+internal sealed class ReadScheduler(LimitTable limits, ResponseBudget budget, TimeProvider time, Func<ulong>? getCommitIndex = null)
 {
-    private readonly ExpensiveReadLimiter _expensive = new(scansMax, getCommitIndex ?? (static () => 0), time);
+    private readonly ExpensiveReadLimiter _expensive = new(limits, getCommitIndex ?? (static () => 0), time);
 
     /// <summary>Runs a read. The memory for its response stays reserved until the call completes.</summary>
     /// <param name="argument">The state passed to <paramref name="read"/>. This avoids allocating a closure for each call.</param>
@@ -32,7 +31,7 @@ internal sealed class ReadScheduler(
             {
                 var response = progress.IsExpensive
                     ? await Call.Of(context).Deadline.WaitAsync<T>(
-                        ended => new(_expensive.RunAsync(Call.Of(context).Caller.Key, () => read(argument, progress), ended)))
+                        ended => new(_expensive.RunAsync(Call.Of(context).Caller, () => read(argument, progress), ended)))
                     : read(argument, progress);
                 progress.Complete();
                 return response;
@@ -70,12 +69,13 @@ internal sealed class ReadScheduler(
 
         await RunAsync(context, getRequests(), (before, progress) =>
         {
-            _expensive.Share(count, step, progress.OnWork, hasOtherClients: () => getRequests() != before);
+            _expensive.RunSteps(count, step, progress.OnWork, hasOtherClients: () => getRequests() != before);
             return true;
         }, isExpensive);
     }
 
     /// <summary>Runs work that is known to be expensive. The caller reserves any memory that the result needs.</summary>
     /// <remarks>All such work takes turns as one user.</remarks>
-    public Task<T> RunExpensiveAsync<T>(Func<T> read, CancellationToken cancellation) => _expensive.RunAsync("", read, cancellation);
+    public Task<T> RunExpensiveAsync<T>(Func<T> read, CancellationToken cancellation) =>
+        _expensive.RunAsync(caller: null, read, cancellation);
 }

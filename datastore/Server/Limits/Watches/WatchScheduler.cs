@@ -15,14 +15,11 @@ namespace Raft.Server.Limits.Watches;
 [SuppressMessage("Design", "CA1001", Justification = "The semaphores have no wait handles, and streams use them during shutdown.")]
 internal sealed class WatchScheduler(LimitTable limits, ResponseBudget responses, TimeProvider time)
 {
-    /// <summary>The maximum number of streams that <see cref="YieldAsync"/> adds to the thread pool's queue at the same time.</summary>
-    private const int QueuedStreamsMax = 64;
-
     /// <summary>A waiting stream holds nothing, and may have to outlast several rounds of streams that have stopped reading.</summary>
     public static readonly TimeSpan ReservationTimeout = TimeSpan.FromMinutes(1);
 
+    private readonly FairLimiter _senders = new(limits.WatchSenders);
     private readonly SemaphoreSlim _hub = new(1);
-    private readonly SemaphoreSlim _queued = new(QueuedStreamsMax);
     private readonly SemaphoreSlim _reserving = new(1);
     private readonly SemaphoreSlim _reading = new(1);
 
@@ -63,9 +60,8 @@ internal sealed class WatchScheduler(LimitTable limits, ResponseBudget responses
     /// <exception cref="OperationCanceledException">The call was canceled.</exception>
     public async ValueTask YieldAsync(CancellationToken cancellation)
     {
-        await _queued.WaitAsync(cancellation);
+        using var permit = await _senders.AcquireAsync(caller: null, amount: 1, cancellation);
         await Task.Yield();
-        _queued.Release();
     }
 
     /// <summary>

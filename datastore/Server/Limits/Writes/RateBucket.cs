@@ -11,7 +11,7 @@ namespace Raft.Server.Limits.Writes;
 /// is in debt. It is drained by the replicated count of written bytes, so the rate holds for the whole cluster without synchronized
 /// clocks, and by this member's writes that the count lacks. Thread-safe.
 /// </summary>
-internal sealed class RateBucket(ByteString prefix, TimeProvider time)
+internal sealed class RateBucket(ByteString prefix, Limit limit, TimeProvider time)
 {
     /// <summary>
     /// How often a write waits for the debt. The second time covers what other members had in flight. Without a limit, a busier member
@@ -22,8 +22,8 @@ internal sealed class RateBucket(ByteString prefix, TimeProvider time)
     /// <summary>The limit for one timer.</summary>
     private const double DelaySecondsMax = 86_400;
 
-    /// <summary>Only the holder of the turn uses the level and the last observation.</summary>
-    private readonly WeightedTurns _turns = new(capacity: 1);
+    /// <summary>Only the holder of the permit uses the level and the last observation.</summary>
+    private readonly FairLimiter _payers = new(limit);
 
     private double _level;
     private (Quota? Quota, long Timestamp, long Bytes) _seen;
@@ -33,15 +33,17 @@ internal sealed class RateBucket(ByteString prefix, TimeProvider time)
 
     public bool TryPay(ConcurrentStore store, long bytes)
     {
-        using var turn = _turns.TryTake(cost: 1);
-        var isPaid = turn is not null && GetDebt(store) <= TimeSpan.Zero;
+        using var permit = _payers.TryAcquire(caller: null);
+        var isPaid = permit is not null && GetDebt(store) <= TimeSpan.Zero;
         Interlocked.Add(ref _uncountedBytes, isPaid ? bytes : 0);
         return isPaid;
     }
 
-    public async Task PayAsync(ConcurrentStore store, string caller, long bytes, CancellationToken ended)
+    public async Task PayAsync(ConcurrentStore store, Caller caller, long bytes, CancellationToken ended)
     {
-        using var turn = await _turns.TakeAsync(caller, Math.Max(1, bytes), ended);
+        // The capacity is one byte, so each write is alone, and callers take turns by size.
+        using var permit = await _payers.AcquireAsync(caller, Math.Max(1, bytes), ended);
+        using var wait = limit.BeginWait(caller);
         for (var waits = 0; store.NextQuotaChange is var changed && GetDebt(store) is { Ticks: > 0 } debt && waits < WaitsMax;)
         {
             await changed.WaitAsync(debt, time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -8,7 +8,6 @@ using Raft.Node;
 using Raft.Protocol.V1;
 using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
-using Raft.Server.Options;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Limits.Writes;
@@ -18,17 +17,13 @@ namespace Raft.Server.Limits.Writes;
 /// quotas, and then for its turn in the window: the bytes that this member has in the log at a time. The log cannot reorder writes, so any
 /// backlog must form here, where callers take turns. Commands that write neither keys nor leases pass at once.
 /// </summary>
-internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions options, TimeProvider time)
+internal sealed class WriteGate(MemberHost host, WriteMeter meter, LimitTable limits, TimeProvider time)
 {
-    /// <summary>Enough to keep the disks and the network busy. Replicating this much takes some tens of milliseconds.</summary>
-    private const long WindowBytes = 2 << 20;
+    private readonly FairLimiter _waiting = new(limits.WaitingWrites), _waitingMemory = new(limits.WaitingWriteMemory);
+    private readonly WriteRates _rates = new(limits.WriteRate, time);
 
-    private readonly Backlog _backlog = new(options.OpenCallsMax, LimitErrors.TooManyCalls, options.Memory.RequestBytes);
-    private readonly WriteRates _rates = new(time);
-    private readonly WeightedTurns _window = new(WindowBytes);
-
-    /// <summary>The number of writes that are waiting.</summary>
-    public int Waiting => _backlog.Calls;
+    /// <summary>Enough to keep the disks and the network busy. Replicating a full window takes some tens of milliseconds.</summary>
+    private readonly FairLimiter _window = new(limits.WriteWindow);
 
     /// <summary>Proposes a command that has its caller's identity. A revocation that is too large becomes its first batch.</summary>
     /// <exception cref="RpcException">The command was rejected, or its deadline has passed.</exception>
@@ -77,15 +72,16 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
     }
 
     /// <summary>Rewritten and deleted data takes at most half of the window, so that small writes can still pass.</summary>
-    private static long GetShare(WriteCost cost) => cost.RequestBytes + Math.Min(cost.StoredBytes, WindowBytes / 2);
+    private long GetWindowBytes(WriteCost cost) => cost.RequestBytes + Math.Min(cost.StoredBytes, _window.Limit.Capacity / 2);
 
     private ValueTask<Pass> EnterAsync(Node.Node node, Command command, HttpContext context)
     {
         var pass = new Pass { Cost = WriteCost.Estimate(command), Charge = _rates.Find(node.Store, command) };
         WriteMeter.CheckShape(node, command);
-        if (pass.Charge is null && RequestShape.TouchesFewKeys(command) && _window.TryTake(GetShare(pass.Cost)) is { } turn)
+        if (pass.Charge is null && RequestShape.TouchesFewKeys(command)
+            && _window.TryAcquire(caller: null, GetWindowBytes(pass.Cost)) is { } permit)
         {
-            pass.Turn = turn;
+            pass.Window = permit;
             return new(pass);
         }
 
@@ -94,14 +90,15 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
 
     private async ValueTask<Pass> WaitAsync(Node.Node node, Command command, HttpContext context, Pass pass)
     {
-        // The request's memory moves to the backlog. A tenant without a user is known by its prefix, however many connections it opens.
+        // The request's memory moves to the waiting writes. A tenant without a user is known by its prefix, on all its connections.
         var call = Call.Of(context);
-        var (caller, stopping, bytes) = (call.Caller.Key, host.Stopping, call.Caller.MetLimits?.RequestMemory?.Bytes ?? 0);
-        var owner = call.Caller.User ?? pass.Charge?.Tenant ?? caller;
-        call.Caller.MetLimits?.RequestMemory?.Release(bytes);
+        var (caller, stopping, bytes) = (call.Caller, host.Stopping, call.Caller.Limits.RequestMemory?.Bytes ?? 0);
+        caller.Limits.Tenant = pass.Charge?.Tenant;
+        caller.Limits.RequestMemory?.Dispose();
         try
         {
-            return await call.Deadline.WaitAsync(ended => _backlog.WaitAsync(owner, bytes, TakeTurnsAsync, ended), stopping);
+            return await call.Deadline.WaitAsync(
+                ended => _waiting.HoldPlaceAsync(caller, amount: 1, LimitErrors.TooManyCalls, HoldMemoryAsync, ended), stopping);
         }
         catch (Exception error)
         {
@@ -115,6 +112,10 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
             throw;
         }
 
+        ValueTask<Pass> HoldMemoryAsync(CancellationToken ended) => bytes > 0
+            ? _waitingMemory.HoldPlaceAsync(caller, bytes, LimitErrors.NoMemoryForRequest, TakeTurnsAsync, ended)
+            : TakeTurnsAsync(ended);
+
         async ValueTask<Pass> TakeTurnsAsync(CancellationToken ended)
         {
             (pass.Cost, pass.ExpensiveTurn) = await meter.MeasureAsync(node, command, context, ended);
@@ -126,7 +127,7 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
                 (pass.Cost, pass.ExpensiveTurn) = await meter.MeasureAsync(node, command, context, ended);
             }
 
-            pass.Turn = await _window.TakeAsync(caller, GetShare(pass.Cost), ended);
+            pass.Window = await _window.AcquireAsync(caller, GetWindowBytes(pass.Cost), ended);
             return pass;
         }
     }
@@ -147,7 +148,7 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
         }
     }
 
-    /// <summary>The turns that a write holds until it has completed.</summary>
+    /// <summary>The permits that a write holds until it has completed.</summary>
     private sealed class Pass : IDisposable
     {
         public WriteCost Cost { get; set; }
@@ -156,13 +157,13 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, ServerOptions
 
         public IDisposable? ExpensiveTurn { get; set; }
 
-        public WeightedTurns.Turn Turn { get; set; }
+        public Permit? Window { get; set; }
 
         public void Dispose()
         {
-            Turn.Dispose();
+            Window?.Dispose();
             ExpensiveTurn?.Dispose();
-            (Turn, ExpensiveTurn) = (default, null);
+            (Window, ExpensiveTurn) = (null, null);
         }
     }
 }

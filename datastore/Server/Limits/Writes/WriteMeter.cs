@@ -21,7 +21,7 @@ internal sealed class WriteMeter(ServerOptions options, LimitTable table, TimePr
 
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
-    private readonly WeightedTurns _turns = new(capacity: 1);
+    private readonly FairLimiter _expensive = new(table.ExpensiveWrites);
 
     /// <summary>The end of the log after the previous expensive write. Only the holder of the turn uses it.</summary>
     private ulong _lastIndex;
@@ -40,8 +40,8 @@ internal sealed class WriteMeter(ServerOptions options, LimitTable table, TimePr
         }
     }
 
-    public ValueTask<WeightedTurns.Turn> WaitForTurnAsync(string user, CancellationToken cancellation) =>
-        _turns.TakeAsync(user, cost: 1, cancellation);
+    public ValueTask<Permit> WaitForTurnAsync(Caller? caller, CancellationToken cancellation) =>
+        _expensive.AcquireAsync(caller, amount: 1, cancellation);
 
     /// <returns>The cost, and the turn of an expensive write. The caller disposes that when the write has completed.</returns>
     /// <exception cref="Grpc.Core.RpcException">The write was rejected.</exception>
@@ -67,7 +67,7 @@ internal sealed class WriteMeter(ServerOptions options, LimitTable table, TimePr
             return (dependsOnData ? Read(node, Measure) : WriteCost.Estimate(command), null);
         }
 
-        var turn = await WaitForTurnAsync(Call.Of(context).Caller.Key, ended);
+        var turn = await WaitForTurnAsync(Call.Of(context).Caller, ended);
         var started = time.GetTimestamp();
         try
         {
@@ -130,7 +130,7 @@ internal sealed class WriteMeter(ServerOptions options, LimitTable table, TimePr
     /// The write's own work, if that is moderate. Its turn lasts no longer: writes that enter the log this far apart form no queue, however
     /// long their replication takes. A larger write keeps its turn, because the next one needs its memory and the true free space.
     /// </param>
-    private async Task PassTurnAsync(WeightedTurns.Turn turn, Node.Node node, long started, Task completion, TimeSpan? work)
+    private async Task PassTurnAsync(Permit turn, Node.Node node, long started, Task completion, TimeSpan? work)
     {
         using (turn)
         {

@@ -11,7 +11,7 @@ using Raft.Serving;
 namespace Raft.Server.Limits.Writes;
 
 /// <summary>Delays puts to the write rates of their quotas, with one <see cref="RateBucket"/> for each prefix.</summary>
-internal sealed class WriteRates(TimeProvider time)
+internal sealed class WriteRates(Limit limit, TimeProvider time)
 {
     private readonly ConcurrentDictionary<ByteString, RateBucket> _buckets = [];
     private QuotaSet? _quotas;
@@ -39,7 +39,7 @@ internal sealed class WriteRates(TimeProvider time)
         [
             .. PutsOf(command).SelectMany(put => quotas.Covering(put.Key.Span)).Where(static quota => quota.WriteRate > 0)
                 .Select(static quota => quota.Prefix).Distinct().OrderByDescending(static prefix => prefix.Length)
-                .Select(prefix => _buckets.GetOrAdd(prefix, key => new(key, time))),
+                .Select(prefix => _buckets.GetOrAdd(prefix, key => new(key, limit, time))),
         ];
         return buckets is [] || IsDenied(store, command) ? null : new(store, command, buckets);
     }
@@ -84,7 +84,7 @@ internal sealed class WriteRates(TimeProvider time)
         }
 
         /// <summary>Pays what <see cref="TryPay"/> has left.</summary>
-        public async Task PayAsync(string caller, CancellationToken ended)
+        public async Task PayAsync(Caller caller, CancellationToken ended)
         {
             for (; _paid < buckets.Count; _paid++)
             {

@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Raft.Client.Commands;
 using Raft.Protocol.Etcd;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
 using Raft.Server.Limits.Reads;
 using Raft.Server.Limits.Responses;
 using Raft.Server.Limits.Writes;
@@ -193,18 +194,17 @@ public sealed class LimitsTests
         var maintenance = new Maintenance.MaintenanceClient(channel);
         await maintenance.HashKVAsync(new(), cancellationToken: Stop);
         var places = GetPlaces(server.Application.Services.GetRequiredService<Server.Lifecycle.MemberHost>().Require().Hashing);
-        for (var taken = 0; taken < 4; taken++)
-            Assert.True(await places.WaitAsync(TimeSpan.Zero, Stop));
+        var taken = places.TryAcquire(caller: null, amount: 4)!;
 
         var hash = maintenance.HashAsync(new(), cancellationToken: Stop).ResponseAsync;
         var hashKv = maintenance.HashKVAsync(new(), cancellationToken: Stop).ResponseAsync;
         await Assert.ThrowsAsync<TimeoutException>(() => Task.WhenAny(hash, hashKv).WaitAsync(TimeSpan.FromMilliseconds(200), Stop));
 
-        places.Release();
+        taken.Release(1);
         Assert.Equal((await hash).Hash, (await hashKv).Hash);
 
         [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_requests")]
-        static extern ref SemaphoreSlim GetPlaces(Server.BackgroundTasks.StateHashing hashing);
+        static extern ref FairLimiter GetPlaces(Server.BackgroundTasks.StateHashing hashing);
     }
 
     [Fact]
@@ -223,8 +223,8 @@ public sealed class LimitsTests
 
         var reads = server.Application.Services.GetRequiredService<ReadScheduler>();
         using var release = new ManualResetEventSlim();
-        var running = Task.WhenAll(Enumerable.Range(0, ExpensiveReadLimiter.ReadsMax)
-            .Select(_ => reads.RunExpensiveAsync(() => release.Wait(TimeSpan.FromMinutes(1), Stop), Stop)));
+        server.Application.Services.GetRequiredService<LimitTable>().ExpensiveReads.Size = 1;
+        var running = reads.RunExpensiveAsync(() => release.Wait(TimeSpan.FromMinutes(1), Stop), Stop);
 
         var listed = leases.LeaseTimeToLiveAsync(new() { ID = 7, Keys = true }, cancellationToken: Stop).ResponseAsync;
         await Assert.ThrowsAsync<TimeoutException>(() => listed.WaitAsync(TimeSpan.FromMilliseconds(200), Stop));
@@ -247,7 +247,7 @@ public sealed class LimitsTests
             await kv.TxnAsync(new() { Success = { puts } }, cancellationToken: Stop);
         }
 
-        var previous = await server.Application.Services.GetRequiredService<WriteMeter>().WaitForTurnAsync("other", Stop);
+        var previous = await server.Application.Services.GetRequiredService<WriteMeter>().WaitForTurnAsync(caller: null, Stop);
 
         var expensive = kv.DeleteRangeAsync(new() { Key = Bytes("a"), RangeEnd = Bytes("b") }, cancellationToken: Stop).ResponseAsync;
         await kv.DeleteRangeAsync(new() { Key = Bytes("b"), RangeEnd = Bytes("c") }, cancellationToken: Stop);

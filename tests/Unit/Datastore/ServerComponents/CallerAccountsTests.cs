@@ -14,7 +14,7 @@ public sealed class CallerAccountsTests
     private readonly Caller _caller = new(new FeatureCollection());
     private readonly CallerAccounts _accounts;
 
-    public CallerAccountsTests() => _accounts = new(_limits, new ServerOptions { Memory = new(256L << 20) }, static () => 0);
+    public CallerAccountsTests() => _accounts = new(_limits, new ServerOptions { Memory = new(256L << 20) });
 
     [Fact]
     public void A_connection_leaves_streams_to_its_address_which_leaves_some_to_its_user_who_leaves_some_to_others()

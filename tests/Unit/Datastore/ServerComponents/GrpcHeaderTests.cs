@@ -3,7 +3,6 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Raft.Server.Calls;
-using Raft.Server.Limits;
 using Raft.Server.Rpc;
 
 namespace Raft.ServerComponents.Tests;
@@ -27,16 +26,16 @@ public sealed class GrpcHeaderTests
     public async Task A_wait_ends_at_the_deadline_even_if_the_call_is_not_aborted()
     {
         var context = new DefaultHttpContext { Request = { Headers = { GrpcTimeout = "1m" } } };
-        var turns = new WeightedTurns(capacity: 1);
-        var previous = turns.TryTake(cost: 1)!.Value;
+        var turns = TestLimits.CreateLimiter(capacity: 1);
+        var previous = turns.TryAcquire(caller: null)!;
 
-        var waiting = Call.Of(context).Deadline.WaitAsync(ended => turns.TakeAsync("late", cost: 1, ended)).AsTask();
+        var waiting = Call.Of(context).Deadline.WaitAsync(ended => turns.AcquireAsync(caller: null, amount: 1, ended)).AsTask();
 
         var error = await Assert.ThrowsAsync<RpcException>(
             () => waiting.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken));
         Assert.Equal(StatusCode.DeadlineExceeded, error.StatusCode);
         previous.Dispose();
-        Assert.NotNull(turns.TryTake(cost: 1));
+        Assert.NotNull(turns.TryAcquire(caller: null));
     }
 
     [Fact]

@@ -41,7 +41,9 @@ public sealed class ListSenderTests
     public ListSenderTests()
     {
         _budget = new(_time, bytesMax: 8 * PartBytes);
-        _reads = new(TestLimits.Create(), _budget, TimeProvider.System, scansMax: 1);
+        var limits = TestLimits.Create();
+        limits.ExpensiveReads.Size = 1;
+        _reads = new(limits, _budget, TimeProvider.System);
         for (var key = 0; key < Keys; key++)
             _store.Put($"k{key:00}", new string((char)('A' + key), ValueBytes));
         _expected = _store.Range(All);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Net;
 using Raft.InMemory;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Serving;
 
 namespace Raft.ServerComponents.Tests;
@@ -73,8 +73,8 @@ public sealed class PasswordCheckTests : IDisposable
     }
 
     private Task<StoreError?> LoginAsync(string user) => PasswordCheck.RunAsync(
-        _store.Auth, new PasswordHashing(Cost, Matches), new AuthenticateRequest { Name = user, Password = "wrong" }, IPAddress.Loopback,
-        default);
+        _store.Auth, new PasswordHashing(Cost, Matches, TestLimits.Create(), TimeProvider.System),
+        new AuthenticateRequest { Name = user, Password = "wrong" }, Call.Of(new FakeCall().Context), default);
 
     private bool Matches(string password, string hash)
     {

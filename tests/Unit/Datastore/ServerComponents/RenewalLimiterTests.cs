@@ -10,10 +10,10 @@ public sealed class RenewalLimiterTests
     [Fact]
     public async Task Renewals_beyond_the_limit_wait_until_an_earlier_one_has_ended()
     {
-        using var limiter = new RenewalLimiter(TimeProvider.System);
+        var limiter = new RenewalLimiter(TestLimits.Create(), TimeProvider.System);
         var (leader, started) = (new TaskCompletionSource<int>(), 0);
 
-        var renewals = Enumerable.Range(0, 5_000).Select(_ => limiter.StartAsync(Renew, default).AsTask().Unwrap()).ToList();
+        var renewals = Enumerable.Range(0, 5_000).Select(_ => limiter.StartAsync(caller: null, Renew, default).AsTask().Unwrap()).ToList();
 
         Assert.Equal(2_000, started);
         leader.SetResult(60);
@@ -29,10 +29,10 @@ public sealed class RenewalLimiterTests
     [Fact]
     public async Task A_renewal_waits_for_a_node_that_has_too_many_requests()
     {
-        using var limiter = new RenewalLimiter(TimeProvider.System);
+        var limiter = new RenewalLimiter(TestLimits.Create(), TimeProvider.System);
         var rejection = Task.FromException<int>(new RequestRejectedException(NodeError.TooManyRequests, isDefiniteError: true));
         var attempts = new Queue<Task<int>>([rejection, Task.FromResult(60)]);
 
-        Assert.Equal(60, await await limiter.StartAsync(attempts.Dequeue, default));
+        Assert.Equal(60, await await limiter.StartAsync(caller: null, attempts.Dequeue, default));
     }
 }

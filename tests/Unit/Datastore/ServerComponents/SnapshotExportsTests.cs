@@ -17,7 +17,7 @@ public sealed class SnapshotExportsTests
         var time = new FakeTimeProvider();
         using var store = new ConcurrentStore(new InMemoryOrderedStore());
         var pace = new StorePace(() => false, TestLimits.Create().StoreWork, time);
-        using var exports = new SnapshotExports(time);
+        var exports = new SnapshotExports(TestLimits.Create(), time);
         var stalled = Task.WhenAll(ExportAsync(Timeout.Infinite), ExportAsync(Timeout.Infinite));
 
         Assert.Equal(StatusCode.ResourceExhausted, (await Assert.ThrowsAsync<RpcException>(() => ExportAsync(0))).StatusCode);
@@ -29,7 +29,7 @@ public sealed class SnapshotExportsTests
         await ExportAsync(0);
 
         Task ExportAsync(int delayMs) => exports.SendAsync(
-            store, () => pace.Begin(StorePace.Patience, CancellationToken.None), (_, ended) => Task.Delay(delayMs, ended),
-            CancellationToken.None);
+            TestLimits.CallerOf("a"), store, () => pace.Begin(StorePace.Patience, CancellationToken.None),
+            (_, ended) => Task.Delay(delayMs, ended), CancellationToken.None);
     }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Limits;
 using Raft.Server.Options;
 
@@ -10,4 +11,9 @@ internal static class TestLimits
 {
     public static LimitTable Create(long mebibytes = 8_192, int cores = 2) =>
         new(new ServerOptions { Memory = new(mebibytes << 20) }, new DescriptorLimits(Total: 524_288), cores, []);
+
+    public static FairLimiter CreateLimiter(long capacity, Sharing sharing = Sharing.UserTurns) =>
+        new(new("test", protects: "", capacity, LimitUnit.Count, sharing, outcome: "", remedy: ""));
+
+    public static Caller CallerOf(string user) => new(new FeatureCollection()) { User = user };
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.Extensions.Time.Testing;
-using Raft.Server.Limits;
 using Raft.Server.Limits.Reads;
+using static Raft.ServerComponents.Tests.TestLimits;
 
 namespace Raft.ServerComponents.Tests;
 
-public sealed class WeightedTurnsTests
+public sealed class FairLimiterTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -15,10 +15,10 @@ public sealed class WeightedTurnsTests
     [InlineData(50)]
     public async Task A_small_request_of_a_quiet_user_passes_the_queued_large_ones(int busyUsers)
     {
-        var turns = new WeightedTurns(capacity: 100);
-        var running = turns.TryTake(100)!.Value;
-        var busy = Enumerable.Range(0, 50).Select(i => turns.TakeAsync($"busy{i % busyUsers}", 100, Stop).AsTask()).ToList();
-        var quiet = turns.TakeAsync("quiet", 1, Stop);
+        var turns = CreateLimiter(capacity: 100);
+        var running = turns.TryAcquire(caller: null, 100)!;
+        var busy = Enumerable.Range(0, 50).Select(i => turns.AcquireAsync(CallerOf($"busy{i % busyUsers}"), 100, Stop).AsTask()).ToList();
+        var quiet = turns.AcquireAsync(CallerOf("quiet"), 1, Stop);
 
         running.Dispose();
 
@@ -26,19 +26,19 @@ public sealed class WeightedTurnsTests
             Assert.DoesNotContain(busy, waiter => waiter.IsCompleted);
         foreach (var waiter in busy)
             (await waiter).Dispose();
-        Assert.NotNull(turns.TryTake(100));
+        Assert.NotNull(turns.TryAcquire(caller: null, 100));
     }
 
     [Fact]
     public async Task A_stream_of_small_requests_does_not_starve_one_that_exceeds_the_capacity()
     {
-        var turns = new WeightedTurns(capacity: 10);
-        var running = turns.TryTake(1)!.Value;
-        var large = turns.TakeAsync("large", 20, Stop).AsTask();
+        var turns = CreateLimiter(capacity: 10);
+        var running = turns.TryAcquire(caller: null, 1)!;
+        var large = turns.AcquireAsync(CallerOf("large"), 20, Stop).AsTask();
         for (var i = 0; i < 19; i++)
-            (await turns.TakeAsync($"small{i}", 1, Stop)).Dispose();
+            (await turns.AcquireAsync(CallerOf($"small{i}"), 1, Stop)).Dispose();
 
-        var next = turns.TakeAsync("small", 1, Stop).AsTask();
+        var next = turns.AcquireAsync(CallerOf("small"), 1, Stop).AsTask();
         running.Dispose();
 
         using (await large)
@@ -48,27 +48,26 @@ public sealed class WeightedTurnsTests
     [Fact]
     public async Task Rejected_waits_leave_no_trace()
     {
-        var turns = new WeightedTurns(capacity: 1);
-        var stuck = turns.TryTake(cost: 1)!.Value;
-        var waiting = turns.TakeAsync("a", cost: 1, TestContext.Current.CancellationToken).AsTask();
+        var turns = CreateLimiter(capacity: 1);
+        var stuck = turns.TryAcquire(caller: null, 1)!;
+        var waiting = turns.AcquireAsync(CallerOf("a"), 1, TestContext.Current.CancellationToken).AsTask();
 
         turns.RejectWaiting(static () => new TimeoutException());
 
         await Assert.ThrowsAsync<TimeoutException>(() => waiting);
         stuck.Dispose();
-        Assert.NotNull(turns.TryTake(cost: 1));
+        Assert.NotNull(turns.TryAcquire(caller: null, 1));
     }
 
     [Fact]
     public async Task Reads_leave_a_core_to_writes_but_long_ones_do_not_block_the_next()
     {
         var time = new FakeTimeProvider();
-        var limiter = new ExpensiveReadLimiter(int.MaxValue, getCommitIndex: () => 1, time);
+        var limiter = new ExpensiveReadLimiter(Create(), getCommitIndex: () => 1, time);
         using var release = new ManualResetEventSlim();
-        var running = Enumerable.Range(0, Math.Max(1, Environment.ProcessorCount - 1))
-            .Select(_ => limiter.RunAsync("a", () => release.Wait(TimeSpan.FromMinutes(1), Stop), Stop)).ToList();
+        var running = limiter.RunAsync(CallerOf("a"), () => release.Wait(TimeSpan.FromMinutes(1), Stop), Stop);
         var startedAt = time.GetUtcNow();
-        var next = limiter.RunAsync("b", time.GetUtcNow, Stop);
+        var next = limiter.RunAsync(CallerOf("b"), time.GetUtcNow, Stop);
 
         await Until.TrueAsync("the next read has run", () =>
         {
@@ -78,6 +77,6 @@ public sealed class WeightedTurnsTests
 
         release.Set();
         Assert.True(await next >= startedAt.AddMilliseconds(200));
-        Assert.DoesNotContain(false, await Task.WhenAll(running));
+        Assert.True(await running);
     }
 }

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Server.Limits;
+
+/// <summary>The part of a limit's capacity that one call holds. It can grow and shrink. Not thread-safe.</summary>
+internal sealed class Permit(FairLimiter limiter, Caller? caller) : IDisposable
+{
+    /// <summary>How often a waiting call looks for clients that have stopped reading. A call that gets its turn sooner ends none.</summary>
+    public static readonly TimeSpan StallCheckInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The memory of an ended send can go to a call further ahead in the queue.</summary>
+    private static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(10);
+
+    public Limit Limit => limiter.Limit;
+
+    public Caller? Caller => caller;
+
+    /// <summary>Only the limiter changes it, under its lock.</summary>
+    public long Amount { get; internal set; }
+
+    /// <summary>Takes more if that needs no wait. Always succeeds if no other permit holds anything.</summary>
+    public bool TryGrow(long amount) => amount <= 0 || limiter.TryGrow(this, amount, isSpare: false);
+
+    /// <summary>Takes more for something that the call can do without, if no other call is likely to miss it.</summary>
+    public bool TryGrowIntoSpare(long amount) => amount <= 0 || limiter.TryGrow(this, amount, isSpare: true);
+
+    /// <summary>Takes more at the call's turn, and ends the stalled sends that are in its way. Returns false on timeout.</summary>
+    /// <param name="isTimeoutPerMove">Whether the timeout starts again whenever the queue moves.</param>
+    /// <exception cref="OperationCanceledException">The wait was canceled.</exception>
+    public async ValueTask<bool> GrowAsync(
+        long amount, TimeSpan timeout, TimeProvider time, CancellationToken cancellation, bool isTimeoutPerMove = false)
+    {
+        return TryGrow(amount) || await limiter.WaitAsync(this, amount, WatchAsync, cancellation);
+
+        async Task WatchAsync(Task turn)
+        {
+            var (started, releases, interval) = (time.GetTimestamp(), limiter.Releases, StallCheckInterval);
+            while (time.GetElapsedTime(started) < timeout)
+            {
+                await turn.WaitAsync(interval, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (turn.IsCompleted || cancellation.IsCancellationRequested)
+                    return;
+
+                var ended = limiter.FindStalled(this, time.GetTimestamp()).FindAll(static stalled => stalled.Limits.TryEndSends());
+                ended.ForEach(Limit.Refuse);
+                interval = ended.Count > 0 ? RecheckInterval : StallCheckInterval;
+                if (isTimeoutPerMove && limiter.Releases != releases)
+                    (started, releases) = (time.GetTimestamp(), limiter.Releases);
+            }
+        }
+    }
+
+    public void Release(long amount)
+    {
+        if (amount > 0)
+            limiter.Release(this, amount);
+    }
+
+    public void Dispose() => Release(Amount);
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Grpc.Core;
+using Raft.Server.Limits;
+
+namespace Raft.ServerComponents.Tests;
+
+public sealed class WaitingPlacesTests
+{
+    private readonly TaskCompletionSource<int> _release = new();
+
+    [Fact]
+    public async Task One_owner_can_use_all_places_and_loses_its_newest_to_another()
+    {
+        var places = TestLimits.CreateLimiter(3, Sharing.TenantPlaces);
+        var flood = Enumerable.Range(0, 3).Select(_ => WaitAsync(places, "busy")).ToList();
+        Assert.Equal(LimitErrors.TooManyCalls, await GetRejectionAsync(WaitAsync(places, "busy")));
+
+        var quiet = WaitAsync(places, "quiet");
+
+        Assert.Equal(LimitErrors.TooManyCalls, await GetRejectionAsync(flood[2]));
+        _release.SetResult(1);
+        Assert.Equal(3, (await Task.WhenAll(flood[0], flood[1], quiet)).Sum());
+        Assert.Equal((0, 2), (places.Limit.Used, places.Limit.Refusals));
+    }
+
+    [Fact]
+    public async Task The_owner_with_the_most_bytes_gives_way_to_a_large_call()
+    {
+        var places = TestLimits.CreateLimiter(100, Sharing.TenantPlaces);
+        var small = Enumerable.Range(0, 10).Select(_ => WaitAsync(places, "many", bytes: 1)).ToList();
+        var large = Enumerable.Range(0, 3).Select(_ => WaitAsync(places, "large", bytes: 30)).ToList();
+
+        var quiet = WaitAsync(places, "quiet", bytes: 35);
+
+        foreach (var call in large[1..])
+            Assert.Equal(LimitErrors.TooManyCalls, await GetRejectionAsync(call));
+        _release.SetResult(1);
+        Assert.Equal(12, (await Task.WhenAll([.. small, large[0], quiet])).Sum());
+    }
+
+    [Fact]
+    public async Task A_canceled_call_frees_its_place_and_a_single_call_may_have_any_size()
+    {
+        var places = TestLimits.CreateLimiter(1, Sharing.TenantPlaces);
+        using var cancellation = new CancellationTokenSource();
+        var canceled = WaitAsync(places, "a", cancellation: cancellation.Token);
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => canceled);
+
+        var next = WaitAsync(places, "b", bytes: 1_000);
+        _release.SetResult(1);
+
+        Assert.Equal(1, await next);
+    }
+
+    private static async Task<Status> GetRejectionAsync(Task call) => (await Assert.ThrowsAsync<RpcException>(() => call)).Status;
+
+    private Task<int> WaitAsync(FairLimiter places, string owner, long bytes = 1, CancellationToken cancellation = default) =>
+        places.HoldPlaceAsync<int>(
+            TestLimits.CallerOf(owner), bytes, LimitErrors.TooManyCalls, ended => new(_release.Task.WaitAsync(ended)), cancellation)
+        .AsTask();
+}
