@@ -111,8 +111,7 @@ internal static class ServerApplication
         });
         services.AddSingleton<RequestBudget>();
         services.AddSingleton<MetadataAdmission>();
-        services.AddSingleton(provider =>
-            new ResponseBudget(TimeProvider.System, options.Memory.ResponseBytes, provider.GetRequiredService<MemoryLoan>().GetKeptResponsePart));
+        services.AddSingleton<ResponseBudget>();
         services.AddSingleton(provider =>
         {
             var host = provider.GetRequiredService<MemberHost>();

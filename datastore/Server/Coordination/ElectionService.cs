@@ -72,7 +72,7 @@ internal sealed class ElectionService(CoordinationCalls calls, ResponseBudget re
                 checkAccess();
                 var (http, bytes) = (context.GetHttpContext(), leader.Value.Length);
                 var sending = responseStream.WriteAsync(new LeaderResponse { Header = header, Kv = leader }, call.Ended);
-                await ResponseBudget.AwaitResponseAsync(responses.AwaitSendAsync(sending, http, bytes), http, bytes);
+                await responses.AwaitEventAsync(sending, http, bytes);
                 ResponseBudget.ReleaseReads(http);
             }
 

@@ -22,7 +22,7 @@ internal sealed class KeyWatch : IAsyncDisposable
     private readonly WakeUpQueue.Signal _work;
 
     /// <summary>The memory reserved for the decoded events, if they are large.</summary>
-    private Reservation? _reservation;
+    private Permit? _permit;
 
     public KeyWatch(RunningMember member, WatchScheduler scheduler, HttpContext context)
     {
@@ -45,8 +45,8 @@ internal sealed class KeyWatch : IAsyncDisposable
     {
         while (_events.Count == 0)
         {
-            _reservation?.Dispose();
-            _reservation = null;
+            _permit?.Dispose();
+            _permit = null;
             if (_stream.TryTake(out var message))
             {
                 if (message.CompactRevision > 0)
@@ -58,7 +58,7 @@ internal sealed class KeyWatch : IAsyncDisposable
                 await _scheduler.YieldAsync(cancellation);
                 if (message.EventBytes >= ResponseBudget.LargeBytes)
                 {
-                    _reservation = await _scheduler.ReserveAsync(_context, message.EventBytes);
+                    _permit = await _scheduler.ReserveAsync(_context, message.EventBytes);
                 }
 
                 Enqueue(message);
@@ -74,7 +74,7 @@ internal sealed class KeyWatch : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
-        _reservation?.Dispose();
+        _permit?.Dispose();
         return _scheduler.CallHubAsync(_stream.Dispose);
     }
 

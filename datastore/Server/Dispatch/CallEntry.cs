@@ -13,7 +13,7 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Dispatch;
 
 /// <summary>Admits each call before its request is decoded, and reports its end.</summary>
-internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limiter, CallReports reports)
+internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limiter, ResponseBudget responses, CallReports reports)
 {
     /// <summary>Returns the reason for refusing a call, or null. Dispose the place when an admitted call completes.</summary>
     public Status? Admit(Call call, HttpContext context, out CallLimiter.Place place)
@@ -82,12 +82,12 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
             }
 
             // gRPC buffers the response without flushing it. Flush here, so that the call counts towards the limit and keeps its memory
-            // reservation until the response has been sent.
+            // until the response has been sent.
             if (ResponseBudget.HasLargeUnsentResponse(context))
             {
                 var body = context.Response.BodyWriter;
                 var bytes = body.UnflushedBytes;
-                await ResponseBudget.AwaitResponseAsync(body.FlushAsync().AsTask(), context, bytes);
+                await responses.AwaitSendAsync(body.FlushAsync().AsTask(), context, bytes);
             }
         }
     }

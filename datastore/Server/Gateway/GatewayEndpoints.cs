@@ -91,8 +91,8 @@ internal static class GatewayEndpoints
         HttpContext context, ServerOptions options, RequestBudget requests, ResponseBudget responses, GatewayMethod target)
     {
         var method = target.Method;
-        using var reservation = requests.CreateReservation(context);
-        using var body = requests.CreateBodyReader(context, reservation, method.IsClientStreaming);
+        using var permit = requests.CreatePermit(context);
+        using var body = requests.CreateBodyReader(context, permit, method.IsClientStreaming);
         if (!target.IsRange)
         {
             responses.UseJson(context);
@@ -188,9 +188,9 @@ internal static class GatewayEndpoints
     {
         var response = await call.NextAsync(method.OutputType.Parser)
             ?? throw new RpcException(new Status(StatusCode.Internal, $"raftserver: {method.Name} returned no response"));
-        await responses.EnsureReservedAsync(context, response.CalculateSize(), Call.Of(context).Policy.Kind != MethodKind.Read);
+        await responses.EnsureReservedAsync(context, response);
         var json = await FormatAsync(context, response, isStreamed: false);
-        await ResponseBudget.AwaitResponseAsync(WriteAsync(context, method, json), context, json.Length);
+        await responses.AwaitSendAsync(WriteAsync(context, method, json), context, json.Length);
     }
 
     private static async Task RespondWithStreamAsync(HttpContext context, MethodDescriptor method, LocalCall call, Task sending)
@@ -206,14 +206,14 @@ internal static class GatewayEndpoints
             {
                 // One write can produce a large response on every watch stream. The other streaming methods reserve memory themselves.
                 var bytes = method.IsClientStreaming ? await call.PeekSizeAsync() : 0;
-                using var reservation = bytes >= ResponseBudget.LargeBytes ? await watches.ReserveAsync(context, bytes) : null;
+                using var permit = bytes >= ResponseBudget.LargeBytes ? await watches.ReserveAsync(context, bytes) : null;
                 if (await call.NextAsync(method.OutputType.Parser) is not { } response)
                 {
                     return;
                 }
 
                 var json = await FormatAsync(context, response, isStreamed: true);
-                var writing = responses.AwaitSendAsync(WriteAsync(context, method, json), context, json.Length);
+                var writing = responses.AwaitEventAsync(WriteAsync(context, method, json), context, json.Length);
                 await writing.WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (!writing.IsCompleted && await Task.WhenAny(writing, Task.Delay(CloseDelay)) != writing)
                 {

@@ -17,10 +17,10 @@ internal sealed class CallLimits
     public string? Tenant { get; set; }
 
     /// <summary>The memory of a large request. The write gate takes it over if the request waits there.</summary>
-    public Reservation? RequestMemory { get; set; }
+    public Permit? RequestMemory { get; set; }
 
     /// <summary>The memory of a large response.</summary>
-    public ResponseReservation? ResponseMemory { get; set; }
+    public ResponsePermits? ResponseMemory { get; set; }
 
     /// <summary>The limit that has refused the call, or the latest watch of a stream.</summary>
     public Limit? RefusedBy { get; set; }

@@ -41,12 +41,6 @@ internal sealed class Caller(IFeatureCollection features)
     /// <summary>The name under which the caller is reported: its user, or else its address.</summary>
     public string Name => User ?? Host;
 
-    /// <summary>
-    /// The key for the caller's share of memory. The user separates the tenants behind a proxy, and the address the hosts of one user.
-    /// A request arrives before its user is known, and then counts for the user of its connection.
-    /// </summary>
-    public MemoryShare Share => new(User ?? Holder?.User, Address);
-
     /// <summary>The address as text.</summary>
     public string Host => _account?.Owner.Address ?? NameOf(Address);
 
@@ -78,9 +72,6 @@ internal sealed class Caller(IFeatureCollection features)
 
 /// <summary>See <see cref="Caller.GetKey"/>.</summary>
 internal readonly record struct CallerKey(string? Name, IPAddress? Address = null);
-
-/// <summary>See <see cref="Caller.Share"/>.</summary>
-internal readonly record struct MemoryShare(string? User, IPAddress? Address);
 
 /// <summary>How a caller has shown who it is.</summary>
 /// <param name="User">Null if that is unknown.</param>

@@ -15,6 +15,7 @@ internal sealed class LimitTable(ServerOptions options, DescriptorLimits descrip
 {
     private const string Waits = "waits", Closed = "closed connection", Canceled = "canceled watch";
     private const string Exhausted = "`ResourceExhausted`", Unavailable = "`Unavailable`";
+    private const string WaitsForMemory = $"{Waits}; {Exhausted} without a deadline";
     private const string SlowReaders = "Find the clients that read slowly, or add memory.";
     private const string OtherMember = "Retry later, or use another member.";
 
@@ -53,6 +54,10 @@ internal sealed class LimitTable(ServerOptions options, DescriptorLimits descrip
     public Limit OpenCalls { get; } = Add(
         rows, "open_calls", "memory of open calls", options.OpenCallsMax, Count, Sharing.LargestHolders, $"{Exhausted} or {Unavailable}",
         "Find the client that leaks streams, or add memory or raise --max-open-calls.");
+
+    public Limit RequestMemory { get; } = Add(
+        rows, "request_memory", "memory of requests of 4 KiB or more", options.Memory.RequestBytes, Bytes, Sharing.ThreeQuarters, Exhausted,
+        "Send fewer large requests at a time, or add memory.");
 
     public Limit RequestPause { get; } = Add(
         rows, "request_pause", "memory of incomplete requests; the next 16 KiB must arrive in this time", 10, Seconds, Sharing.PerCall,
@@ -130,6 +135,28 @@ internal sealed class LimitTable(ServerOptions options, DescriptorLimits descrip
     public Limit ResponseSize { get; } = Add(
         rows, "response_size", "memory of a response that is not a list", options.Memory.SingleResponseBytes, Bytes, Sharing.PerCall,
         Exhausted, "Read in pages, or add memory.");
+
+    // ---- Responses ----
+
+    public Limit ShortResponses { get; } = Add(
+        rows, "short_responses", "memory of responses from 16 KiB to 2 MiB", options.Memory.ResponseBytes / 4, Bytes, Sharing.ThreeQuarters,
+        WaitsForMemory, SlowReaders);
+
+    public Limit ListParts { get; } = Add(
+        rows, "list_parts", "memory of the part that each long list is sending", options.Memory.ResponseBytes / 4, Bytes,
+        Sharing.ThreeQuarters, WaitsForMemory, SlowReaders);
+
+    public Limit LargeResponses { get; } = Add(
+        rows, "large_responses", "memory of larger responses and events, and of what lists read ahead or sort",
+        options.Memory.ResponseBytes / 2, Bytes, Sharing.ThreeQuarters, WaitsForMemory, SlowReaders);
+
+    public Limit WriteResponses { get; } = Add(
+        rows, "write_responses", "memory of responses to writes", options.Memory.ResponseBytes / 2, Bytes, Sharing.ThreeQuarters,
+        $"{Waits}; `AlreadyExists` after 5 s", SlowReaders);
+
+    public Limit WaitingResponses { get; } = Add(
+        rows, "waiting_responses", "memory of complete responses that wait for one of these four limits", options.Memory.ResponseBytes,
+        Bytes, Sharing.None, $"{Exhausted}, or `AlreadyExists` for a write", SlowReaders);
 
     // ---- Watches ----
 

@@ -18,10 +18,9 @@ internal sealed class MemoryLoan
     public MemoryLoan(LimitTable limits, CallerAccounts accounts)
     {
         limits.WriteMemory.GetKeptPart = () => Math.Max(WritePartMin, GetKeptPart());
-        GetKeptResponsePart = () => Math.Max(ResponsePartMin, GetKeptPart());
+        foreach (var limit in new[] { limits.ShortResponses, limits.ListParts, limits.LargeResponses })
+            limit.GetKeptPart = () => Math.Max(ResponsePartMin, GetKeptPart());
 
         double GetKeptPart() => Math.Min(1, (1 - ((double)accounts.LastingBytes / limits.ConnectionMemory.Capacity)) / (1 - OwnedPart));
     }
-
-    public Func<double> GetKeptResponsePart { get; }
 }

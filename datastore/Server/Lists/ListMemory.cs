@@ -6,43 +6,43 @@ using Raft.Server.Limits.Responses;
 namespace Raft.Server.Lists;
 
 /// <summary>
-/// The memory for the parts of one list. A <i>turn</i> covers the part that is being sent, and is the only memory for which a list waits.
-/// <i>Spare</i> memory covers what it reads ahead. Not thread-safe.
+/// The memory for the parts of one list. The <i>current</i> permit covers the part that is being sent, and is the only one for which a list
+/// waits. <i>Spare</i> memory covers what it reads ahead. Not thread-safe.
 /// </summary>
-internal sealed class ListMemory(ResponseBudget budget, HttpContext context, TimeProvider time)
+internal sealed class ListMemory(ResponseBudget budget, HttpContext context)
 {
-    private Reservation? _turn;
-    private Reservation? _spare;
+    private Permit? _current;
+    private Permit? _spare;
 
     /// <summary>Whether the first part is also the last. Such a response does not queue with long lists.</summary>
     private bool? _isShort;
 
-    /// <summary>The memory in use. Less than <see cref="ResponseBudget.LargeBytes"/> needs no reservation.</summary>
+    /// <summary>The memory in use. Less than <see cref="ResponseBudget.LargeBytes"/> needs no permit.</summary>
     public long Bytes { get; private set; }
 
-    private Reservation Turn => _turn ?? Open().Turn;
+    private Permit Current => _current ?? Open().Current;
 
-    private Reservation Spare => _spare ?? Open().Spare;
+    private Permit Spare => _spare ?? Open().Spare;
 
-    private long ReservedBytes => (_turn?.Bytes ?? 0) + (_spare?.Bytes ?? 0);
+    private long ReservedBytes => (_current?.Amount ?? 0) + (_spare?.Amount ?? 0);
 
-    /// <summary>Takes a turn if that needs no wait. <see cref="TryUse"/> can then use its memory.</summary>
-    /// <param name="isLast">Whether the turn is for the last part.</param>
-    public bool TryTakeTurn(long bytes, bool isLast)
+    /// <summary>Takes the memory for the next part if that needs no wait. <see cref="TryUse"/> can then use it.</summary>
+    /// <param name="isLast">Whether that is the last part.</param>
+    public bool TryReservePart(long bytes, bool isLast)
     {
         _isShort ??= isLast;
-        return bytes < ResponseBudget.LargeBytes || Turn.TryReserve(bytes - Turn.Bytes);
+        return bytes < ResponseBudget.LargeBytes || Current.TryGrow(bytes - Current.Amount);
     }
 
-    /// <summary>Waits for a turn. The list must hold no memory, because calls that wait with memory could deadlock.</summary>
+    /// <summary>Waits for its turn. The list must hold no memory, because calls that wait with memory could deadlock.</summary>
     /// <inheritdoc cref="ResponseBudget.AwaitTurnAsync" path="/exception"/>
-    public Task TakeTurnAsync(long bytes) => budget.AwaitTurnAsync(context, Turn, bytes);
+    public Task ReservePartAsync(long bytes) => budget.AwaitTurnAsync(context, Current, bytes);
 
-    /// <summary>Uses more memory, if the turn covers it or enough is spare.</summary>
+    /// <summary>Uses more memory, if the current permit covers it or enough is spare.</summary>
     public bool TryUse(long bytes)
     {
         var missing = Bytes + bytes - ReservedBytes;
-        var isCovered = missing < ResponseBudget.LargeBytes || Spare.TryReserveSpare(missing);
+        var isCovered = missing < ResponseBudget.LargeBytes || Spare.TryGrowIntoSpare(missing);
         Bytes += isCovered ? bytes : 0;
         return isCovered;
     }
@@ -51,30 +51,22 @@ internal sealed class ListMemory(ResponseBudget budget, HttpContext context, Tim
     public void Free(long bytes)
     {
         Bytes -= bytes;
-        _spare?.Release(Math.Min(_spare.Bytes, ReservedBytes - Bytes));
+        _spare?.Release(Math.Min(_spare.Amount, ReservedBytes - Bytes));
     }
 
-    /// <summary>Lets the next list take its turn. Returns false if the memory that is still in use then lacks a reservation.</summary>
-    public bool EndTurn()
+    /// <summary>Releases the current permit. Returns false if the memory that is still in use then lacks a permit.</summary>
+    public bool ReleasePart()
     {
-        _turn?.Dispose();
+        _current?.Dispose();
         return TryUse(0);
-    }
-
-    /// <summary>Waits for a slow client. The call ends if it stalls while other calls wait for any of its memory.</summary>
-    public Task AwaitSendAsync(Task sending)
-    {
-        sending = Turn.AwaitSendAsync(sending, context, ResponseBudget.Patience, time);
-        sending = Spare.AwaitSendAsync(sending, context, ResponseBudget.Patience, time);
-        return ResponseBudget.AwaitResponseAsync(sending, context, bytes: 0);
     }
 
     public void ReleaseAll()
     {
-        _turn?.Dispose();
+        _current?.Dispose();
         _spare?.Dispose();
         ResponseBudget.ReleaseReads(context); // the index of a sorted list
     }
 
-    private (Reservation Turn, Reservation Spare) Open() => (_turn, _spare) = budget.CreateListReservations(context, _isShort is true);
+    private (Permit Current, Permit Spare) Open() => (_current, _spare) = budget.CreateListPermits(context, _isShort is true);
 }

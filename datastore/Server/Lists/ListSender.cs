@@ -12,8 +12,8 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Lists;
 
 /// <summary>
-/// Sends one list at the pace of its client, in rounds. A round takes a turn, scans, and sends its parts while it loads their values. The
-/// client takes about <see cref="RoundTime"/> for a round. A list that waits for its client holds no thread.
+/// Sends one list at the pace of its client, in rounds. A round reserves memory, scans, and sends its parts while it loads their values.
+/// The client takes about <see cref="RoundTime"/> for a round. A list that waits for its client holds no thread.
 /// </summary>
 internal sealed class ListSender(
     ListSource source, ListWriter writer, HttpContext context, ResponseBudget budget, ReadScheduler reads, TimeProvider time)
@@ -34,11 +34,9 @@ internal sealed class ListSender(
     private static readonly TimeSpan RoundTime = SlowTime / 4;
 
     private readonly RangeList _list = source.List;
-    private readonly ListMemory _memory = new(budget, context, time);
+    private readonly ListMemory _memory = new(budget, context);
     private long _viewOpened = time.GetTimestamp();
     private long _roundBytes = RoundBytesMax;
-
-    /// <summary>Known after the first scan.</summary>
 
     /// <summary>The size of the pairs and the tail, if the writer needs it.</summary>
     private long _announcedBytes;
@@ -131,8 +129,8 @@ internal sealed class ListSender(
     private async Task AwaitTurnAsync()
     {
         Ahead.Discard();
-        _memory.EndTurn();
-        await AwaitIdleAsync(_memory.TakeTurnAsync(Ahead.TurnBytes));
+        _memory.ReleasePart();
+        await AwaitIdleAsync(_memory.ReservePartAsync(Ahead.NextBytes));
     }
 
     private async Task SendRoundAsync(List<ListPart> parts)
@@ -155,7 +153,7 @@ internal sealed class ListSender(
         var growth = isStopping ? 0 : Math.Min(2, RoundTime / (ClientTime - waitedBefore));
         _roundBytes = (long)Math.Min((SentBytes - sentBefore) * growth, RoundBytesMax);
         var isViewOld = isStopping || time.GetElapsedTime(_viewOpened) > ViewTimeMax;
-        if (!_memory.EndTurn() || _roundBytes < RoundBytesMax || isViewOld)
+        if (!_memory.ReleasePart() || _roundBytes < RoundBytesMax || isViewOld)
         {
             Ahead.Discard();
         }
@@ -213,7 +211,7 @@ internal sealed class ListSender(
 
     private async Task AwaitSlowClientAsync(Task sending)
     {
-        var guarded = _memory.AwaitSendAsync(sending);
+        var guarded = budget.AwaitSendAsync(sending, context, bytes: 0);
         try
         {
             await Call.Of(context).Deadline.WaitAsync(async ended =>

@@ -16,18 +16,18 @@ internal sealed class ReadAhead(ListMemory memory, ListWriter writer)
     public bool IsEmpty => _scanned.Count == 0;
 
     /// <summary>The memory that the next part needs, even if it has been discarded.</summary>
-    public long TurnBytes { get; private set; }
+    public long NextBytes { get; private set; }
 
     /// <summary>The length of the scanned parts.</summary>
     public long Length { get; private set; }
 
     /// <summary>Keeps a part, or discards it if it gets no memory.</summary>
-    /// <param name="isSlow">Whether the client is known to be slow. If so, its list gets no spare memory in place of a turn.</param>
+    /// <param name="isSlow">Whether the client is known to be slow. If so, its list gets no spare memory for its first part.</param>
     public bool TryAdd(ListPart part, bool isSlow)
     {
-        // The first part gets all its memory at once. Otherwise, later parts could use up the turn, and the list would never advance.
+        // The first part gets all its memory at once. Otherwise, later parts could use it up, and the list would never advance.
         var bytes = IsEmpty ? writer.SizeOf(part) : part.HeldBytes;
-        if ((IsEmpty && !TryTakeTurn(part) && isSlow) || !memory.TryUse(bytes))
+        if ((IsEmpty && !TryReservePart(part) && isSlow) || !memory.TryUse(bytes))
         {
             part.Dispose();
             return false;
@@ -48,7 +48,7 @@ internal sealed class ReadAhead(ListMemory memory, ListWriter writer)
         List<ListPart> round = [];
         if (_scanned.TryPeek(out var first))
         {
-            TryTakeTurn(first.Part);
+            TryReservePart(first.Part);
         }
 
         while ((round.Count == 0 || length > 0) && _scanned.TryPeek(out var next) && memory.TryUse(writer.SizeOf(next.Part) - next.Bytes))
@@ -71,5 +71,5 @@ internal sealed class ReadAhead(ListMemory memory, ListWriter writer)
         Length = 0;
     }
 
-    private bool TryTakeTurn(ListPart next) => memory.TryTakeTurn(TurnBytes = writer.SizeOf(next), isLast: next.Tail is not null);
+    private bool TryReservePart(ListPart next) => memory.TryReservePart(NextBytes = writer.SizeOf(next), isLast: next.Tail is not null);
 }

@@ -207,7 +207,7 @@ internal sealed class KvService(
             var result = await writes.ProposeAsync(member.Node, command, context);
             RpcErrors.ThrowIfError(result.Error);
             var response = (TResponse)result.Response!;
-            await responses.ReserveAsync(context, ResponseSize.Of(response), isWrite: true);
+            await responses.ReserveForWriteAsync(context, response);
             return member.CompleteHeader(response);
         }
         catch (Exception error) when (error is not RpcException)

@@ -30,7 +30,7 @@ internal sealed class TenantsService(
             return view.Usage(request, identity, observer);
         });
         RpcErrors.ThrowIfError(result.Error);
-        await responses.ReserveAsync(context.GetHttpContext(), result.Response!.CalculateSize(), isWrite: false);
+        await responses.ReserveForReadAsync(context.GetHttpContext(), result.Response!.CalculateSize());
         result.Response.Header = member.CompleteHeader(result.Response.Header);
         return result.Response;
     }

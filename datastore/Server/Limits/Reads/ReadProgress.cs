@@ -27,7 +27,7 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
     private int? _copies;
     private int _parts;
     private long _bytes;
-    private ResponseReservation? _reservation;
+    private ResponsePermits? _permits;
 
     /// <summary>The time of the first progress report of the current attempt. Waiting in a queue does not count.</summary>
     private long? _started;
@@ -45,7 +45,7 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
 
     private bool IsShort => !IsIndex && _bytes + (_earlierBytes / (_copies ?? 1)) <= budget.ShortBytesMax;
 
-    private long ReservedBytes => _reservation is null ? 0 : _reservation.ReadBytes - _earlierBytes;
+    private long ReservedBytes => _permits is null ? 0 : _permits.ReadBytes - _earlierBytes;
 
     /// <summary>Whether a response of this size can be produced on the thread pool.</summary>
     public static bool IsCheap(int parts, long bytes) => parts < CheapPartsMax && bytes <= CheapBytesMax;
@@ -94,20 +94,20 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
         }
 
         if (needed >= ResponseBudget.LargeBytes && needed > ReservedBytes
-            && !GetReservation().TryReserve(needed - ReservedBytes + StepBytes, IsShort))
+            && !GetPermits().TryGrow(needed - ReservedBytes + StepBytes, IsShort))
         {
             throw new BudgetExceededException();
         }
     }
 
     /// <summary>Releases the unused part of the reservation.</summary>
-    public void Complete() => _reservation?.Release(ReservedBytes - (NeededBytes < ResponseBudget.LargeBytes ? 0 : NeededBytes));
+    public void Complete() => _permits?.Release(ReservedBytes - (NeededBytes < ResponseBudget.LargeBytes ? 0 : NeededBytes));
 
     /// <summary>Discards the partial response and releases its memory.</summary>
     public void Restart()
     {
         (_bytes, _parts, _started) = (0, 0, null);
-        _reservation?.Release(ReservedBytes);
+        _permits?.Release(ReservedBytes);
     }
 
     /// <summary>
@@ -117,7 +117,7 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
     /// <inheritdoc cref="ResponseBudget.AwaitTurnAsync" path="/exception"/>
     public Task RestartWithReservationAsync()
     {
-        var (bytes, memory) = (NeededBytes + (NeededBytes / 2), GetReservation().ForRead(IsShort));
+        var (bytes, memory) = (NeededBytes + (NeededBytes / 2), IsShort ? GetPermits().Short : GetPermits().Large);
         Restart();
         return budget.AwaitTurnAsync(context, memory, bytes);
     }
@@ -136,15 +136,15 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
         _aborted.ThrowIfCancellationRequested();
     }
 
-    private ResponseReservation GetReservation()
+    private ResponsePermits GetPermits()
     {
-        if (_reservation is null)
+        if (_permits is null)
         {
-            _reservation = budget.GetReservation(context);
-            _earlierBytes = _reservation.ReadBytes;
+            _permits = budget.GetPermits(context);
+            _earlierBytes = _permits.ReadBytes;
         }
 
-        return _reservation;
+        return _permits;
     }
 }
 

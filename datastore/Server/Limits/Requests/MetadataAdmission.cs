@@ -9,7 +9,7 @@ namespace Raft.Server.Limits.Requests;
 internal sealed class MetadataAdmission(RequestBudget budget)
 {
     /// <summary>
-    /// Maximum size of metadata that is accepted without a reservation, in bytes. <see cref="CallLimiter"/> already accounts for this
+    /// Maximum size of metadata that is accepted without a permit, in bytes. <see cref="CallLimiter"/> already accounts for this
     /// amount.
     /// </summary>
     private const int SmallBytes = 8 * 1024;
@@ -41,13 +41,14 @@ internal sealed class MetadataAdmission(RequestBudget budget)
 
     private async Task AdmitLargeAsync(HttpContext context, RequestDelegate next, long bytes)
     {
-        using var reservation = budget.CreateReservation(context);
-        if (reservation.TryReserve(bytes))
+        using var permit = budget.CreatePermit(context);
+        if (permit.TryGrow(bytes))
         {
             await next(context);
         }
         else
         {
+            permit.Limit.Refuse(permit.Caller!);
             Rpc.EarlyRejection.Respond(context, LimitErrors.NoMemoryForRequest);
         }
     }

@@ -10,20 +10,20 @@ namespace Raft.Server.Limits.Requests;
 
 /// <summary>
 /// Reads a request body as it arrives. Reserves memory for the bytes that have arrived, not for the declared length, and rejects the
-/// request if the client stops sending. A stalled request would otherwise hold its reservation forever.
+/// request if the client stops sending. A stalled request would otherwise hold its permit forever.
 /// </summary>
-/// <param name="reservation">The request's reservation. The caller disposes it after sending the response.</param>
+/// <param name="permit">The request's permit. The caller disposes it after sending the response.</param>
 /// <param name="pause">The limit on the time for each <see cref="IntervalBytesMin"/>.</param>
 /// <param name="isStream">
 /// Whether the body is a stream of requests. A stream has no timeout, and reserves memory only for bytes that have not been consumed yet.
 /// </param>
 /// <param name="stopping">Canceled when the member stops.</param>
 internal sealed class RequestBodyReader(
-    PipeReader body, Reservation reservation, Limit pause, TimeProvider time, bool isStream = false, CancellationToken stopping = default)
+    PipeReader body, Permit permit, Limit pause, TimeProvider time, bool isStream = false, CancellationToken stopping = default)
     : IDisposable
 {
     /// <summary>
-    /// Minimum size of a request that needs a reservation, in bytes. <see cref="CallLimiter"/> limits the number of smaller requests.
+    /// Minimum size of a request that needs a permit, in bytes. <see cref="CallLimiter"/> limits the number of smaller requests.
     /// </summary>
     public const int LargeBytes = 4 * 1024;
 
@@ -63,7 +63,7 @@ internal sealed class RequestBodyReader(
         {
             Rejection = stopping.IsCancellationRequested ? RpcErrors.Create(NodeError.Stopped).Status
                 : isStream ? RpcErrors.Canceled().Status
-                : pause.Refuse(reservation.Caller, LimitErrors.RequestTooSlow(IntervalBytesMin, pause.Capacity)).Status;
+                : pause.Refuse(permit.Caller!, LimitErrors.RequestTooSlow(IntervalBytesMin, pause.Capacity)).Status;
             return false;
         }
 
@@ -78,15 +78,15 @@ internal sealed class RequestBodyReader(
         return TryReserve(isStream ? Buffer.Length : receivedBytes);
     }
 
-    /// <summary>Increases the reservation to the given size. Returns false if there is not enough memory.</summary>
+    /// <summary>Increases the permit to the given size. Returns false if there is not enough memory.</summary>
     public bool TryReserve(long bytes)
     {
-        if (bytes < LargeBytes || reservation.TryReserve(bytes - reservation.Bytes))
+        if (bytes < LargeBytes || permit.TryGrow(bytes - permit.Amount))
         {
             return true;
         }
 
-        Rejection = LimitErrors.NoMemoryForRequest;
+        Rejection = permit.Limit.Refuse(permit.Caller!, LimitErrors.NoMemoryForRequest).Status;
         return false;
     }
 
@@ -99,7 +99,7 @@ internal sealed class RequestBodyReader(
         AdvanceTo(consumed, Buffer.End);
         if (isStream)
         {
-            reservation.Release(reservation.Bytes - (remainingBytes < LargeBytes ? 0 : remainingBytes));
+            permit.Release(permit.Amount - (remainingBytes < LargeBytes ? 0 : remainingBytes));
         }
     }
 

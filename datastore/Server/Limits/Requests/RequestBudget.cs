@@ -15,18 +15,18 @@ namespace Raft.Server.Limits.Requests;
 /// </summary>
 internal sealed class RequestBudget(LimitTable limits, ServerOptions options, TimeProvider time, IHostApplicationLifetime lifetime)
 {
-    private readonly MemoryBudget _budget = new(options.Memory.RequestBytes);
+    private readonly FairLimiter _memory = new(limits.RequestMemory);
 
     /// <summary>Creates the call's <see cref="CallLimits.RequestMemory"/>.</summary>
-    public Reservation CreateReservation(HttpContext context)
+    public Permit CreatePermit(HttpContext context)
     {
         var call = Call.Of(context);
-        return call.Caller.Limits.RequestMemory = _budget.CreateReservation(call.Caller);
+        return call.Caller.Limits.RequestMemory = _memory.CreatePermit(call.Caller);
     }
 
     /// <summary>Creates a reader that reserves memory as the body arrives.</summary>
-    public RequestBodyReader CreateBodyReader(HttpContext context, Reservation reservation, bool isStream) =>
-        new(context.Request.BodyReader, reservation, limits.RequestPause, time, isStream, lifetime.ApplicationStopping);
+    public RequestBodyReader CreateBodyReader(HttpContext context, Permit permit, bool isStream) =>
+        new(context.Request.BodyReader, permit, limits.RequestPause, time, isStream, lifetime.ApplicationStopping);
 
     /// <summary>
     /// Middleware for calls with a single request message. Waits until the message has arrived, and serves the call if there is enough
@@ -53,8 +53,8 @@ internal sealed class RequestBudget(LimitTable limits, ServerOptions options, Ti
 
     private async Task AdmitArrivingRequestAsync(HttpContext context, RequestDelegate next, MethodMetrics? metrics)
     {
-        using var reservation = CreateReservation(context);
-        if (await ReceiveAsync(context, reservation, metrics) is { } rejection)
+        using var permit = CreatePermit(context);
+        if (await ReceiveAsync(context, permit, metrics) is { } rejection)
         {
             EarlyRejection.Respond(context, rejection);
         }
@@ -68,9 +68,9 @@ internal sealed class RequestBudget(LimitTable limits, ServerOptions options, Ti
     /// <returns>
     /// The reason for rejecting the request, or null if gRPC can read it. gRPC itself rejects requests that are too large.
     /// </returns>
-    private async ValueTask<Status?> ReceiveAsync(HttpContext context, Reservation reservation, MethodMetrics? metrics)
+    private async ValueTask<Status?> ReceiveAsync(HttpContext context, Permit permit, MethodMetrics? metrics)
     {
-        using var body = CreateBodyReader(context, reservation, isStream: false);
+        using var body = CreateBodyReader(context, permit, isStream: false);
         while (await body.TryReadAsync())
         {
             var hasPrefix = body.Buffer.Length >= MessageFrame.PrefixBytes;

@@ -92,7 +92,7 @@ internal sealed class WatchScheduler(LimitTable limits, ResponseBudget responses
     /// </summary>
     /// <exception cref="Grpc.Core.RpcException">RESOURCE_EXHAUSTED: there is not enough memory.</exception>
     /// <exception cref="OperationCanceledException">The client has canceled the call.</exception>
-    public async ValueTask<Reservation> ReserveAsync(HttpContext context, long bytes)
+    public async ValueTask<Permit> ReserveAsync(HttpContext context, long bytes)
     {
         var started = time.GetTimestamp();
         await _reserving.WaitAsync(context.RequestAborted);

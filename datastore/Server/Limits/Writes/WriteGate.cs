@@ -92,7 +92,7 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, LimitTable li
     {
         // The request's memory moves to the waiting writes. A tenant without a user is known by its prefix, on all its connections.
         var call = Call.Of(context);
-        var (caller, stopping, bytes) = (call.Caller, host.Stopping, call.Caller.Limits.RequestMemory?.Bytes ?? 0);
+        var (caller, stopping, bytes) = (call.Caller, host.Stopping, call.Caller.Limits.RequestMemory?.Amount ?? 0);
         caller.Limits.Tenant = pass.Charge?.Tenant;
         caller.Limits.RequestMemory?.Dispose();
         try

@@ -69,8 +69,8 @@ internal sealed class GatewayTarget : IFuzzTarget
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
         var half = body.Length / 2;
         await pipe.Writer.WriteAsync(body.AsMemory(0, half));
-        using var room = new MemoryBudget(BytesMax).CreateReservation(new(new FeatureCollection()));
-        using var arriving = new RequestBodyReader(pipe.Reader, room, Limits.RequestPause, TimeProvider.System);
+        using var permit = new FairLimiter(Limits.RequestMemory).CreatePermit(new(new FeatureCollection()));
+        using var arriving = new RequestBodyReader(pipe.Reader, permit, Limits.RequestPause, TimeProvider.System);
         await using var values = GatewayJson.ReadValuesAsync(arriving, type, BytesMax).GetAsyncEnumerator();
         var next = values.MoveNextAsync();
         await pipe.Writer.WriteAsync(body.AsMemory(half));

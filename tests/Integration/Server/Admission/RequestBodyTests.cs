@@ -27,13 +27,13 @@ public sealed class RequestBodyTests
     [Fact]
     public async Task Rejects_an_incomplete_body_after_a_timeout()
     {
-        var (time, budget, pipe) = (new FakeTimeProvider(), new MemoryBudget(1 << 20), new Pipe());
-        using (var reservation = budget.CreateReservation(new(new FeatureCollection())))
-        using (var body = new RequestBodyReader(pipe.Reader, reservation, Pause, time))
+        var (time, budget, pipe) = (new FakeTimeProvider(), CreateLimiter(), new Pipe());
+        using (var permit = budget.CreatePermit(new(new FeatureCollection())))
+        using (var body = new RequestBodyReader(pipe.Reader, permit, Pause, time))
         {
             await pipe.Writer.WriteAsync(new byte[8 * 1024], Stop);
             Assert.True(await body.TryReadAsync());
-            Assert.Equal(8 * 1024, budget.ReservedBytes);
+            Assert.Equal(8 * 1024, budget.Limit.Used);
             body.AdvanceTo(body.Buffer.Start);
             var more = body.TryReadAsync();
             Assert.False(more.IsCompleted);
@@ -42,15 +42,15 @@ public sealed class RequestBodyTests
             Assert.Equal(StatusCode.DeadlineExceeded, body.Rejection.StatusCode);
         }
 
-        Assert.Equal(0, budget.ReservedBytes);
+        Assert.Equal(0, budget.Limit.Used);
     }
 
     [Fact]
     public async Task Accepts_a_body_that_arrives_slowly()
     {
         var (time, pipe) = (new FakeTimeProvider(), new Pipe(new PipeOptions(pauseWriterThreshold: 0)));
-        using var reservation = new MemoryBudget(1 << 20).CreateReservation(new(new FeatureCollection()));
-        using var body = new RequestBodyReader(pipe.Reader, reservation, Pause, time);
+        using var permit = CreateLimiter().CreatePermit(new(new FeatureCollection()));
+        using var body = new RequestBodyReader(pipe.Reader, permit, Pause, time);
         for (var part = 1; part <= 20; part++)
         {
             time.Advance(Interval * 0.9);
@@ -64,14 +64,14 @@ public sealed class RequestBodyTests
     [Fact]
     public async Task A_stream_reserves_memory_only_for_unconsumed_bytes()
     {
-        var (time, budget, pipe) = (new FakeTimeProvider(), new MemoryBudget(1 << 20), new Pipe());
-        using var reservation = budget.CreateReservation(new(new FeatureCollection()));
-        using var body = new RequestBodyReader(pipe.Reader, reservation, Pause, time, isStream: true);
+        var (time, budget, pipe) = (new FakeTimeProvider(), CreateLimiter(), new Pipe());
+        using var permit = budget.CreatePermit(new(new FeatureCollection()));
+        using var body = new RequestBodyReader(pipe.Reader, permit, Pause, time, isStream: true);
         await pipe.Writer.WriteAsync(new byte[16 * 1024], Stop);
         Assert.True(await body.TryReadAsync());
-        Assert.Equal(16 * 1024, budget.ReservedBytes);
+        Assert.Equal(16 * 1024, budget.Limit.Used);
         body.AdvanceTo(body.Buffer.GetPosition(11 * 1024));
-        Assert.Equal(5 * 1024, budget.ReservedBytes);
+        Assert.Equal(5 * 1024, budget.Limit.Used);
         var more = body.TryReadAsync();
         time.Advance(10 * Interval);
         await pipe.Writer.WriteAsync(new byte[1], Stop);
@@ -84,8 +84,8 @@ public sealed class RequestBodyTests
     {
         var text = $$$"""{"compare":[{{{string.Join(',', Enumerable.Repeat("""{"key":"YQ=="}""", 1000))}}}]}""";
         var reader = new PartReader(text, bytesEach: 15);
-        using var reservation = new MemoryBudget(1 << 20).CreateReservation(new(new FeatureCollection()));
-        using var body = new RequestBodyReader(reader, reservation, Pause, TimeProvider.System);
+        using var permit = CreateLimiter().CreatePermit(new(new FeatureCollection()));
+        using var body = new RequestBodyReader(reader, permit, Pause, TimeProvider.System);
         var values = 0;
         await foreach (var value in GatewayJson.ReadValuesAsync(body, Protocol.Etcd.TxnRequest.Descriptor, 1 << 20))
         {
@@ -193,4 +193,6 @@ public sealed class RequestBodyTests
             }
         }
     }
+
+    private static FairLimiter CreateLimiter() => new(new LimitTable(new()).RequestMemory);
 }

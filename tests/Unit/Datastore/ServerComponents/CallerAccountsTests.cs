@@ -65,9 +65,9 @@ public sealed class CallerAccountsTests
     [Fact]
     public void A_thousand_agents_fit_into_the_least_memory_and_borrow_from_responses_and_writes()
     {
-        var loan = new MemoryLoan(_limits, _accounts);
+        _ = new MemoryLoan(_limits, _accounts);
         var keptParts = Enumerable.Range(1, 2_000).TakeWhile(address => Connect(address) is not null)
-            .Select(_ => (loan.GetKeptResponsePart(), _limits.WriteMemory.GetKeptPart!())).ToList();
+            .Select(_ => (_limits.ListParts.GetKeptPart!(), _limits.WriteMemory.GetKeptPart!())).ToList();
 
         Assert.InRange(keptParts.Count, 1_000, 1_050);
         Assert.Equal([(1, 1), (1 / 8.0, 1 / 3.0)], [keptParts[300], keptParts[^1]]);

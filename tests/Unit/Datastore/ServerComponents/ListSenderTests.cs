@@ -40,8 +40,8 @@ public sealed class ListSenderTests
 
     public ListSenderTests()
     {
-        _budget = new(_time, bytesMax: 8 * PartBytes);
-        var limits = TestLimits.Create();
+        var limits = TestLimits.WithResponseBytes(8 * PartBytes);
+        _budget = new(limits, _time);
         limits.ExpensiveReads.Size = 1;
         _reads = new(limits, _budget, TimeProvider.System);
         for (var key = 0; key < Keys; key++)

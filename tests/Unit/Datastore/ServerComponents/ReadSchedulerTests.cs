@@ -4,7 +4,6 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Server.Limits.Reads;
-using Raft.Server.Limits.Responses;
 
 namespace Raft.ServerComponents.Tests;
 
@@ -13,7 +12,7 @@ public sealed class ReadSchedulerTests
     [Fact]
     public async Task Rejects_a_response_with_more_than_two_million_pairs()
     {
-        var reads = new ReadScheduler(TestLimits.Create(), new ResponseBudget(TimeProvider.System, 1 << 30), TimeProvider.System);
+        var reads = new ReadScheduler(TestLimits.Create(), new(TestLimits.Create(), TimeProvider.System), TimeProvider.System);
 
         Assert.Equal(10_000, await ReadAsync(10_000));
         var error = await Assert.ThrowsAsync<RpcException>(() => ReadAsync(2_000_001));
@@ -33,7 +32,7 @@ public sealed class ReadSchedulerTests
     public async Task Rejects_a_read_that_scans_for_more_than_thirty_seconds()
     {
         var time = new FakeTimeProvider();
-        var reads = new ReadScheduler(TestLimits.Create(), new ResponseBudget(time, 1 << 30), time);
+        var reads = new ReadScheduler(TestLimits.Create(), new(TestLimits.Create(), time), time);
 
         Assert.Equal(30, await ScanAsync(seconds: 30));
         var error = await Assert.ThrowsAsync<RpcException>(() => ScanAsync(seconds: 31));

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Tests;
+using Raft.Protocol.Etcd;
 using Raft.Server.Limits;
 using Raft.Server.Limits.Reads;
 using Raft.Server.Limits.Responses;
@@ -17,13 +19,14 @@ public sealed class ResponseBudgetTests
     private const int PartBytes = 100_000;
 
     private readonly FakeTimeProvider _time = new();
+    private readonly LimitTable _limits = TestLimits.WithResponseBytes(2_000_000);
     private readonly ResponseBudget _budget;
     private readonly ReadScheduler _reads;
 
     public ResponseBudgetTests()
     {
-        _budget = new(_time, bytesMax: 2_000_000);
-        _reads = new(TestLimits.Create(), _budget, _time);
+        _budget = new(_limits, _time);
+        _reads = new(_limits, _budget, _time);
     }
 
     [Fact]
@@ -43,7 +46,7 @@ public sealed class ResponseBudgetTests
         const int SmallBytesMax = ResponseBudget.LargeBytes - ReadProgress.PartOverheadBytes - 1;
         var call = new FakeCall();
         Assert.Equal(1, await _reads.RunAsync(call.Context, SmallBytesMax, static (bytes, read) => Parts(1, read, bytes)));
-        await _budget.ReserveAsync(call.Context, ResponseBudget.LargeBytes - 1, isWrite: false);
+        await _budget.ReserveForReadAsync(call.Context, ResponseBudget.LargeBytes - 1);
         Assert.Equal((0, 0), (_budget.ReservedBytes, call.PendingCallbacks));
     }
 
@@ -51,7 +54,7 @@ public sealed class ResponseBudgetTests
     public async Task Limits_the_write_responses_that_wait_for_memory()
     {
         var writes = Enumerable.Range(0, 20)
-            .Select(_ => _budget.ReserveAsync(new FakeCall().Context, 600_000, isWrite: true).AsTask()).ToList();
+            .Select(_ => WriteAsync(new FakeCall(), 600_000).AsTask()).ToList();
 
         Assert.Equal(4, writes.Count(static write => !write.IsCompleted));
         Assert.Equal(StatusCode.AlreadyExists, (await Assert.ThrowsAsync<RpcException>(() => writes[^1])).StatusCode);
@@ -83,8 +86,8 @@ public sealed class ResponseBudgetTests
     [Fact]
     public async Task A_write_that_waits_too_long_for_memory_gets_an_error_after_which_no_client_resends_it()
     {
-        await _budget.ReserveAsync(new FakeCall().Context, 7 * PartBytes, isWrite: true);
-        var written = _budget.ReserveAsync(new FakeCall().Context, 5 * PartBytes, isWrite: true).AsTask();
+        await WriteAsync(new FakeCall(), 7 * PartBytes);
+        var written = WriteAsync(new FakeCall(), 5 * PartBytes).AsTask();
         Assert.False(written.IsCompleted);
 
         _time.Advance(ResponseBudget.WriteTimeout);
@@ -101,14 +104,14 @@ public sealed class ResponseBudgetTests
         for (var move = 0; move < 10; move++)
         {
             holder.Release(1);
-            var until = _time.GetUtcNow() + (ResponseBudget.StandstillMax / 2);
+            var until = _time.GetUtcNow() + (_budget.StandstillMax / 2);
             await _time.AdvanceUntilAsync(() => _time.GetUtcNow() >= until, stepSeconds: 10);
         }
 
         Assert.False(waiting.IsCompleted);
         await _time.AdvanceUntilAsync(() => waiting.IsCompleted, stepSeconds: 10);
         Assert.Equal(LimitErrors.NoMemoryForResponse, (await Assert.ThrowsAsync<RpcException>(() => waiting)).Status);
-        Assert.Equal(holder.Bytes, _budget.ReservedBytes);
+        Assert.Equal(holder.Amount, _budget.ReservedBytes);
     }
 
     [Fact]
@@ -140,16 +143,16 @@ public sealed class ResponseBudgetTests
     public async Task A_client_that_has_stopped_reading_is_ended_only_when_another_call_needs_its_memory(bool isEvent)
     {
         var stalled = new FakeCall();
-        await _budget.ReserveAsync(stalled.Context, 10 * PartBytes, isWrite: false);
+        await _budget.ReserveForReadAsync(stalled.Context, 10 * PartBytes);
         var write = Task.Delay(Timeout.Infinite, stalled.RequestAborted);
         var sending = isEvent
-            ? _budget.AwaitSendAsync(write, stalled.Context, 10 * PartBytes)
-            : ResponseBudget.AwaitResponseAsync(write, stalled.Context, 10 * PartBytes);
+            ? _budget.AwaitEventAsync(write, stalled.Context, 10 * PartBytes)
+            : _budget.AwaitSendAsync(write, stalled.Context, 10 * PartBytes);
         _time.Advance(TimeSpan.FromHours(1));
         Assert.False(sending.IsCompleted);
 
         var waiting = ReadAsync(new FakeCall(), 5).AsTask();
-        _time.Advance(Reservation.StallCheckInterval);
+        _time.Advance(Permit.StallCheckInterval);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);
         await stalled.EndAsync();
 
@@ -157,19 +160,82 @@ public sealed class ResponseBudgetTests
     }
 
     [Fact]
+    public async Task The_unread_response_to_a_write_gives_its_memory_to_another_write()
+    {
+        var stalled = new FakeCall();
+        await WriteAsync(stalled, 7 * PartBytes);
+        Stall(stalled);
+
+        var written = WriteAsync(new FakeCall(), 5 * PartBytes).AsTask();
+        _time.Advance(Permit.StallCheckInterval);
+
+        await written.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        Assert.True(stalled.RequestAborted.IsCancellationRequested);
+    }
+
+    [Theory]
+    [InlineData(1, 1)] // waits only for its own three quarters
+    [InlineData(3, 4)] // would not fit without the paused reader either
+    public async Task A_paused_reader_stays_if_its_memory_would_not_help_the_waiter(byte client, int parts)
+    {
+        var paused = new FakeCall(client: 2);
+        await _budget.ReserveMessageAsync(paused.Context, 2 * PartBytes, TimeSpan.Zero);
+        await WaitAsync(client: 1, parts: 7);
+        Stall(paused);
+
+        var waiting = WaitAsync(client, parts);
+        await _time.AdvanceUntilAsync(() => waiting.IsCompleted, stepSeconds: 0.25);
+
+        await Assert.ThrowsAsync<RpcException>(() => waiting);
+        Assert.False(paused.RequestAborted.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Of_several_paused_readers_only_as_many_are_ended_as_the_waiter_needs()
+    {
+        FakeCall[] paused = [new(client: 1), new(client: 2), new(client: 3)];
+        foreach (var (call, parts) in paused.Zip([3, 4, 3]))
+        {
+            await _budget.ReserveForReadAsync(call.Context, parts * PartBytes);
+            Stall(call);
+        }
+
+        var waiting = WaitAsync(client: 4, parts: 4);
+        _time.Advance(Permit.StallCheckInterval);
+
+        await waiting;
+        Assert.Equal([false, true, false], paused.Select(static call => call.RequestAborted.IsCancellationRequested));
+    }
+
+    [Theory]
+    [InlineData(false, StatusCode.ResourceExhausted)]
+    [InlineData(true, StatusCode.AlreadyExists)]
+    public async Task Only_a_transaction_that_has_written_is_reported_as_applied(bool hasPut, StatusCode code)
+    {
+        var range = new ResponseOp { ResponseRange = new() { Kvs = { new Protocol.Etcd.KeyValue { Value = Zeros(5 * PartBytes) } } } };
+        var response = new TxnResponse { Responses = { range, hasPut ? new ResponseOp { ResponsePut = new() } : new ResponseOp() } };
+        await WriteAsync(new FakeCall(), 7 * PartBytes);
+
+        var reserving = _budget.ReserveForWriteAsync(new FakeCall().Context, response).AsTask();
+        _time.Advance(ResponseBudget.WriteTimeout);
+
+        Assert.Equal(code, (await Assert.ThrowsAsync<RpcException>(() => reserving)).StatusCode);
+    }
+
+    [Fact]
     public async Task A_read_that_exhausts_the_budget_does_not_delay_the_response_to_a_write()
     {
         await ReadAsync(new FakeCall(), 50);
 
-        Assert.True(_budget.ReserveAsync(new FakeCall().Context, PartBytes, isWrite: true).AsTask().IsCompletedSuccessfully);
+        Assert.True(WriteAsync(new FakeCall(), PartBytes).AsTask().IsCompletedSuccessfully);
     }
 
     [Fact]
     public async Task A_write_transaction_with_a_large_range_does_not_delay_the_responses_to_other_writes()
     {
-        await _budget.ReserveAsync(new FakeCall().Context, 50 * PartBytes, isWrite: true);
+        await WriteAsync(new FakeCall(), 50 * PartBytes);
 
-        Assert.True(_budget.ReserveAsync(new FakeCall().Context, PartBytes, isWrite: true).AsTask().IsCompletedSuccessfully);
+        Assert.True(WriteAsync(new FakeCall(), PartBytes).AsTask().IsCompletedSuccessfully);
     }
 
     [Fact]
@@ -177,7 +243,7 @@ public sealed class ResponseBudgetTests
     {
         var call = new FakeCall();
         Assert.Equal(50, await ReadAsync(call, 50));
-        await _budget.ReserveAsync(call.Context, 100 * PartBytes, isWrite: false);
+        await _budget.ReserveForReadAsync(call.Context, 100 * PartBytes);
         Assert.Equal(150 * PartBytes, _budget.ReservedBytes);
     }
 
@@ -194,7 +260,7 @@ public sealed class ResponseBudgetTests
         await ReadAsync(first, 1);
         var all = _budget.ReservedBytes;
         Assert.InRange(all, 6 * PartBytes, 8 * PartBytes);
-        await _budget.EnsureReservedAsync(first.Context, PartBytes, isWrite: false);
+        await _budget.EnsureReservedAsync(first.Context, new Protocol.Etcd.KeyValue { Value = Zeros(PartBytes - 4) });
         Assert.Equal(all, _budget.ReservedBytes);
 
         var waiting = ReadAsync(second, 1).AsTask();
@@ -204,7 +270,7 @@ public sealed class ResponseBudgetTests
         Assert.Equal(1, await waiting);
 
         await second.EndAsync();
-        await _budget.EnsureReservedAsync(third.Context, PartBytes, isWrite: false);
+        await _budget.EnsureReservedAsync(third.Context, new Protocol.Etcd.KeyValue { Value = Zeros(PartBytes - 4) });
         Assert.Equal(all, _budget.ReservedBytes);
     }
 
@@ -248,6 +314,23 @@ public sealed class ResponseBudgetTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
             await _reads.RunAsync<int, int>(call.Context, 0, static (_, _) => throw new InvalidOperationException()));
     }
+
+    private static ByteString Zeros(int bytes) => UnsafeByteOperations.UnsafeWrap(new byte[bytes]);
+
+    private ValueTask WriteAsync(FakeCall call, int bytes) =>
+        _budget.ReserveForWriteAsync(call.Context, new PutResponse { PrevKv = new() { Value = Zeros(bytes) } });
+
+    /// <summary>Lets a call send for an hour without progress. Its memory is released when it is ended.</summary>
+    private void Stall(FakeCall call)
+    {
+        _ = _budget.AwaitSendAsync(Task.Delay(Timeout.Infinite, call.RequestAborted), call.Context, bytes: 0)
+            .ContinueWith(_ => call.EndAsync(), TaskScheduler.Default);
+        _time.Advance(TimeSpan.FromHours(1));
+    }
+
+    /// <summary>Starts a call that waits for the memory of large responses.</summary>
+    private Task<Permit> WaitAsync(byte client, int parts) =>
+        _budget.ReserveMessageAsync(new FakeCall(client).Context, parts * PartBytes, TimeSpan.FromSeconds(5)).AsTask();
 
     private ValueTask<int> ReadAsync(FakeCall call, int parts) =>
         _reads.RunAsync(call.Context, parts, static (count, read) => Parts(count, read));

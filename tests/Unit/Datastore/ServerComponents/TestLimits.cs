@@ -12,6 +12,15 @@ internal static class TestLimits
     public static LimitTable Create(long mebibytes = 8_192, int cores = 2) =>
         new(new ServerOptions { Memory = new(mebibytes << 20) }, new DescriptorLimits(Total: 524_288), cores, []);
 
+    /// <summary>Divides the memory for responses as a member does.</summary>
+    public static LimitTable WithResponseBytes(long bytes)
+    {
+        var limits = Create();
+        (limits.ShortResponses.Size, limits.ListParts.Size, limits.WaitingResponses.Size) = (bytes / 4, bytes / 4, bytes);
+        limits.LargeResponses.Size = limits.WriteResponses.Size = bytes / 2;
+        return limits;
+    }
+
     public static FairLimiter CreateLimiter(long capacity, Sharing sharing = Sharing.UserTurns) =>
         new(new("test", protects: "", capacity, LimitUnit.Count, sharing, outcome: "", remedy: ""));
 

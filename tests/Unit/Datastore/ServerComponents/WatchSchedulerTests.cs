@@ -12,7 +12,7 @@ public sealed class WatchSchedulerTests
     public async Task Other_callers_do_not_block_a_thread_while_one_caller_waits_for_the_hub()
     {
         var stop = TestContext.Current.CancellationToken;
-        var scheduler = new WatchScheduler(TestLimits.Create(), new ResponseBudget(TimeProvider.System, 1 << 30), TimeProvider.System);
+        var scheduler = new WatchScheduler(TestLimits.Create(), new(TestLimits.Create(), TimeProvider.System), TimeProvider.System);
         using var release = new ManualResetEventSlim();
         var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var first = Task.Run(async () => await scheduler.CallHubAsync(() =>
@@ -32,7 +32,7 @@ public sealed class WatchSchedulerTests
     [Fact]
     public async Task A_stream_waits_for_the_memory_of_a_large_event_until_another_stream_releases_it()
     {
-        var budget = new ResponseBudget(TimeProvider.System, bytesMax: 1 << 20);
+        var budget = new ResponseBudget(TestLimits.WithResponseBytes(1 << 20), TimeProvider.System);
         var scheduler = new WatchScheduler(TestLimits.Create(), budget, TimeProvider.System);
         var first = await scheduler.ReserveAsync(new DefaultHttpContext(), 1 << 20);
 
@@ -47,7 +47,7 @@ public sealed class WatchSchedulerTests
     [Fact]
     public async Task A_read_starts_after_the_previous_read_has_released_its_thread()
     {
-        var scheduler = new WatchScheduler(TestLimits.Create(), new ResponseBudget(TimeProvider.System, 1 << 30), TimeProvider.System);
+        var scheduler = new WatchScheduler(TestLimits.Create(), new(TestLimits.Create(), TimeProvider.System), TimeProvider.System);
         var stop = TestContext.Current.CancellationToken;
         var background = new TaskCompletionSource<int>();
         using var scanning = new ManualResetEventSlim();
