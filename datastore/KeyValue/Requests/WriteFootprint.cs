@@ -59,10 +59,10 @@ public sealed class WriteFootprint
         command.Put is not null || (limits.Keys is null && command.Txn is { } txn
             && limits.Bytes / Copies / pairBytesMax >= RequestShape.Operations(txn).Sum(operation => operation switch
             {
-                { RequestPut: { } put } => (put.IgnoreValue ? 2 : 1) + (put.PrevKv ? limits.ResponseFactor : 0),
-                { RequestDeleteRange: { RangeEnd.IsEmpty: true } delete } => 1 + (delete.PrevKv ? limits.ResponseFactor : 0),
-                { RequestRange: { } range } when range.RangeEnd.IsEmpty || RangeQuery.KeepsOnlyFirst(range) => limits.ResponseFactor,
-                { RequestRange: { } range } => (double)RangeQuery.GetPairsMax(range) * limits.ResponseFactor,
+                { RequestPut: { } put } => (put.IgnoreValue ? 2 : 1) + (put.PrevKv ? 1 : 0),
+                { RequestDeleteRange: { RangeEnd.IsEmpty: true } delete } => 1 + (delete.PrevKv ? 1 : 0),
+                { RequestRange: { } range } when range.RangeEnd.IsEmpty || RangeQuery.KeepsOnlyFirst(range) => 1,
+                { RequestRange: { } range } => RangeQuery.GetPairsMax(range),
                 _ => double.PositiveInfinity,
             }));
 
@@ -117,7 +117,7 @@ public sealed class WriteFootprint
         else if (command.Txn is { } txn)
         {
             // The transaction can read its own puts, which are not in the store yet.
-            _total.Bytes = (long)Copies * _limits.ResponseFactor * txn.CalculateSize() * Math.Max(0, RangeOverlap.OfReads(txn) - 1);
+            _total.Bytes = (long)Copies * txn.CalculateSize() * Math.Max(0, RangeOverlap.OfReads(txn) - 1);
             Add(txn);
         }
         else if (command.Standby?.Changes is { } changes)
@@ -193,7 +193,7 @@ public sealed class WriteFootprint
 
     private void AddReplaced(ByteString key, ByteString end, bool isReturned, bool isRewritten = false)
     {
-        var wholeCopies = (isReturned ? _limits.ResponseFactor : 0) + (isRewritten ? 1 : 0);
+        var wholeCopies = (isReturned ? 1 : 0) + (isRewritten ? 1 : 0);
         if (_summary is null || end.IsEmpty)
         {
             AddPairs(key, end, _state.Revision, long.MaxValue, pair =>
@@ -236,7 +236,7 @@ public sealed class WriteFootprint
         AddPairs(request.Key, request.RangeEnd, revision, RangeQuery.GetPairsMax(request), pair =>
         {
             var bytes = RangeQuery.PassesFilters(request, pair)
-                ? _limits.ResponseFactor * SizeOf(RangeTotals.Of(pair), RangeQuery.NeedsValues(request) ? pair.ValueLength : 0)
+                ? SizeOf(RangeTotals.Of(pair), RangeQuery.NeedsValues(request) ? pair.ValueLength : 0)
                 : 0;
             var growth = Math.Max(0, bytes - largest);
             largest += growth;

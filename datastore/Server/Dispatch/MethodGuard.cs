@@ -64,9 +64,14 @@ internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, 
             await AdmitAsync(context, request);
             var serving = serve();
             await serving;
-            var response = getResponse(serving);
-            Call.Of(context).Response ??= (IMessage)response;
-            return response;
+            var (call, response) = (Call.Of(context), (IMessage)getResponse(serving));
+            call.Response ??= response;
+            if (!call.IsJson)
+                return response;
+
+            // The gateway takes the response from the call. Encoding and decoding it would need two more copies.
+            call.SentParts ??= new(response.CalculateSize(), ClientTime: default);
+            return response.Descriptor.Parser.ParseFrom(ByteString.Empty);
         }
         catch (Exception error) when (error is not RpcException)
         {

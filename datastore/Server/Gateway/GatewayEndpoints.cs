@@ -93,9 +93,9 @@ internal static class GatewayEndpoints
         var method = target.Method;
         using var permit = requests.CreatePermit(context);
         using var body = requests.CreateBodyReader(context, permit, method.IsClientStreaming);
-        if (!target.IsRange)
+        if (method.IsServerStreaming && !target.IsRange)
         {
-            responses.UseJson(context);
+            responses.UseJsonStream(context);
         }
 
         try
@@ -186,11 +186,18 @@ internal static class GatewayEndpoints
 
     private static async Task RespondAsync(HttpContext context, ResponseBudget responses, MethodDescriptor method, LocalCall call)
     {
-        var response = await call.NextAsync(method.OutputType.Parser)
-            ?? throw new RpcException(new Status(StatusCode.Internal, $"raftserver: {method.Name} returned no response"));
+        var response = await call.ResponseAsync(method.OutputType.Parser);
         await responses.EnsureReservedAsync(context, response);
-        var json = await FormatAsync(context, response, isStreamed: false);
-        await responses.AwaitSendAsync(WriteAsync(context, method, json), context, json.Length);
+        foreach (var (json, isLast) in JsonResponse.FormatInParts(response))
+        {
+            await responses.AwaitSendAsync(JsonOutput.WriteAsync(context, json, isLast), context, bytes: 0);
+            if (!isLast)
+            {
+                // A fast client would otherwise keep this thread until the end.
+                await Task.Yield();
+                context.RequestAborted.ThrowIfCancellationRequested();
+            }
+        }
     }
 
     private static async Task RespondWithStreamAsync(HttpContext context, MethodDescriptor method, LocalCall call, Task sending)
@@ -212,7 +219,7 @@ internal static class GatewayEndpoints
                     return;
                 }
 
-                var json = await FormatAsync(context, response, isStreamed: true);
+                var json = await FormatAsync(context, response);
                 var writing = responses.AwaitEventAsync(WriteAsync(context, method, json), context, json.Length);
                 await writing.WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (!writing.IsCompleted && await Task.WhenAny(writing, Task.Delay(CloseDelay)) != writing)
@@ -231,24 +238,16 @@ internal static class GatewayEndpoints
     }
 
     /// <summary>Sends and flushes one JSON value.</summary>
-    private static async Task WriteAsync(HttpContext context, MethodDescriptor method, ReadOnlyMemory<byte> json)
-    {
-        if (context.Features.Get<GatewayWebSocket>() is { } socket)
-        {
-            await socket.SendAsync(json);
-            return;
-        }
+    /// <remarks>Some clients parse each chunk of a stream on its own, so a message and its line break must be one write.</remarks>
+    private static Task WriteAsync(HttpContext context, MethodDescriptor method, ReadOnlyMemory<byte> json) => JsonOutput.WriteAsync(
+        context, method.IsServerStreaming && context.Features.Get<GatewayWebSocket>() is null ? (byte[])[.. json.Span, (byte)'\n'] : json);
 
-        // Some clients parse each chunk of a stream on its own, so the value and its line break must be one write.
-        await context.Response.Body.WriteAsync(method.IsServerStreaming ? (byte[])[.. json.Span, (byte)'\n'] : json);
-    }
-
-    /// <summary>Converts a response to JSON. A large response can take seconds, so it is converted outside the thread pool.</summary>
-    private static async ValueTask<ReadOnlyMemory<byte>> FormatAsync(HttpContext context, IMessage response, bool isStreamed) =>
+    /// <summary>Converts a message of a stream. A large one can take seconds, so it is converted outside the thread pool.</summary>
+    private static async ValueTask<ReadOnlyMemory<byte>> FormatAsync(HttpContext context, IMessage response) =>
         response.CalculateSize() < ExpensiveBytes
-            ? JsonResponse.Format(response, isStreamed)
+            ? JsonResponse.Format(response, isStreamed: true)
             : await context.RequestServices.GetRequiredService<ReadScheduler>()
-                .RunExpensiveAsync(() => JsonResponse.Format(response, isStreamed), context.RequestAborted);
+                .RunExpensiveAsync(() => JsonResponse.Format(response, isStreamed: true), context.RequestAborted);
 
     /// <summary>
     /// Responds with an error and closes the connection. Kestrel would otherwise wait for the rest of the body, which may never arrive.

@@ -64,11 +64,9 @@ internal sealed class GatewayWebSocket : IRequestBodyPipeFeature
         }
     }
 
-    public async Task SendAsync(ReadOnlyMemory<byte> json) =>
-        await _socket.SendAsync(json, WebSocketMessageType.Text, endOfMessage: true, _disconnected);
-
-    public ValueTask SendPartAsync(ReadOnlyMemory<byte> json, bool isLast, CancellationToken aborted) =>
-        _socket.SendAsync(json, WebSocketMessageType.Text, endOfMessage: isLast, aborted);
+    /// <param name="aborted">By default, only a lost connection ends the send.</param>
+    public ValueTask SendAsync(ReadOnlyMemory<byte> json, bool isLast, CancellationToken aborted) =>
+        _socket.SendAsync(json, WebSocketMessageType.Text, endOfMessage: isLast, aborted.CanBeCanceled ? aborted : _disconnected);
 
     private static bool IsDisconnect(Exception error) => error is WebSocketException or IOException or OperationCanceledException;
 

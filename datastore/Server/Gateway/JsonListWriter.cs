@@ -36,12 +36,10 @@ internal sealed class JsonListWriter(HttpContext outer) : ListWriter
         return part.Tail is null ? json[..^"]}".Length] : json;
     }
 
-    public override async Task WriteAsync(ReadOnlyMemory<byte> bytes, RangeResponse? tail, CancellationToken aborted)
+    public override Task WriteAsync(ReadOnlyMemory<byte> bytes, RangeResponse? tail, CancellationToken aborted)
     {
         _isStarted = true;
-        await (outer.Features.Get<GatewayWebSocket>() is { } socket
-            ? socket.SendPartAsync(bytes, isLast: tail is not null, aborted)
-            : outer.Response.Body.WriteAsync(bytes, aborted));
+        return JsonOutput.WriteAsync(outer, bytes, isLast: tail is not null, aborted);
     }
 
     /// <summary>The status 200 has been sent, so only a broken response can report the failure.</summary>

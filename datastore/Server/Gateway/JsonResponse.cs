@@ -16,6 +16,9 @@ namespace Raft.Server.Gateway;
 /// </summary>
 internal static class JsonResponse
 {
+    /// <summary>The size at which a part ends. Formatting one takes less than a millisecond.</summary>
+    public const int PartBytes = 32 * 1024;
+
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <param name="isStreamed">Whether to wrap the message in the envelope of a stream.</param>
@@ -32,20 +35,82 @@ internal static class JsonResponse
         return json.WrittenMemory;
     }
 
+    /// <summary>Formats a response on demand. Each part is valid until the next is requested.</summary>
+    public static IEnumerable<(ReadOnlyMemory<byte> Json, bool IsLast)> FormatInParts(IMessage message)
+    {
+        var json = new ArrayBufferWriter<byte>();
+        using var writer = new Utf8JsonWriter(json, Options);
+        foreach (var _ in WriteInSteps(message, field: null, writer))
+        {
+            if (json.WrittenCount + writer.BytesPending >= PartBytes)
+            {
+                writer.Flush();
+                yield return (json.WrittenMemory, false);
+                json.ResetWrittenCount();
+            }
+        }
+
+        writer.Flush();
+        yield return (json.WrittenMemory, true);
+    }
+
+    /// <summary>Yields after each small message or value, and within a large value.</summary>
+    private static IEnumerable<bool> WriteInSteps(object value, FieldDescriptor? field, Utf8JsonWriter writer)
+    {
+        switch (value)
+        {
+            case IMessage message when message.CalculateSize() > PartBytes:
+                writer.WriteStartObject();
+                foreach (var inner in message.Descriptor.Fields.InFieldNumberOrder())
+                {
+                    foreach (var step in BeginField(message, inner, writer) is { } set ? WriteInSteps(set, inner, writer) : [])
+                        yield return step;
+                }
+
+                writer.WriteEndObject();
+                break;
+            case IList items:
+                writer.WriteStartArray();
+                foreach (var step in items.Cast<object>().SelectMany(item => WriteInSteps(item, field, writer)))
+                    yield return step;
+                writer.WriteEndArray();
+                break;
+            case ByteString { Length: > PartBytes } bytes:
+                for (var rest = bytes.Memory; !rest.IsEmpty; rest = rest[Math.Min(rest.Length, PartBytes)..])
+                {
+                    var isLast = rest.Length <= PartBytes;
+                    writer.WriteBase64StringSegment(isLast ? rest.Span : rest.Span[..PartBytes], isLast);
+                    yield return true;
+                }
+
+                break;
+            default:
+                Write(value, field!, writer);
+                yield return true;
+                break;
+        }
+    }
+
     private static void Write(IMessage message, Utf8JsonWriter writer)
     {
         writer.WriteStartObject();
         foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
         {
-            var value = field.Accessor.GetValue(message);
-            if (field.HasPresence ? field.Accessor.HasValue(message) : !IsDefault(value))
-            {
-                writer.WritePropertyName(field.Name);
+            if (BeginField(message, field, writer) is { } value)
                 Write(value, field, writer);
-            }
         }
 
         writer.WriteEndObject();
+    }
+
+    /// <summary>If a field is set, writes its name and returns its value.</summary>
+    private static object? BeginField(IMessage message, FieldDescriptor field, Utf8JsonWriter writer)
+    {
+        var value = field.Accessor.GetValue(message);
+        if (field.HasPresence ? !field.Accessor.HasValue(message) : IsDefault(value))
+            return null;
+        writer.WritePropertyName(field.Name);
+        return value;
     }
 
     private static bool IsDefault(object value) =>

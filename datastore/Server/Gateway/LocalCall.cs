@@ -32,6 +32,8 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
     /// <summary>Starts on first use, after which only the endpoint may use the context, which is not thread-safe.</summary>
     private readonly Lazy<Task> _running;
 
+    private IMessage? _handedOver;
+
     /// <param name="outer">The originating HTTP request.</param>
     /// <param name="endpoint">The endpoint of the method.</param>
     /// <param name="path">The path of the method.</param>
@@ -134,6 +136,17 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
         }
     }
 
+    /// <summary>Returns the response of a unary method. It is handed over as an object, and an empty message takes its place.</summary>
+    /// <exception cref="RpcException">The call has failed.</exception>
+    public async Task<IMessage> ResponseAsync(MessageParser parser)
+    {
+        while (await NextAsync(parser) is not null)
+        {
+        }
+
+        return _handedOver!;
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _aborted.CancelAsync();
@@ -179,6 +192,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
             }
             finally
             {
+                _handedOver = Call.Of(_context).Response;
                 Ended?.Invoke(_context);
             }
 
@@ -193,7 +207,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
     }
 
     /// <summary>
-    /// Defers completion callbacks to the outer request, so that the memory reservation is held until the JSON response has been sent.
+    /// Defers completion callbacks to the outer request, so that the memory stays reserved until the JSON response has been sent.
     /// </summary>
     private sealed class ResponseFeature(HttpContext outer) : HttpResponseFeature
     {

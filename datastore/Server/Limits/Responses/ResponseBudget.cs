@@ -24,7 +24,7 @@ internal sealed class ResponseBudget(LimitTable limits, TimeProvider time)
     public static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The memory needed for a JSON gateway response that is converted as a whole, as a multiple of the protobuf message size. The factor
+    /// The memory for a message of a JSON stream, as a multiple of its size in Protobuf. It is converted as a whole, so the factor
     /// accounts for the message on both sides of the in-process call, the JSON, and the output buffers.
     /// </summary>
     private const int JsonCopies = 7;
@@ -70,10 +70,10 @@ internal sealed class ResponseBudget(LimitTable limits, TimeProvider time)
     }
 
     /// <summary>
-    /// Declares that the response of this call will be converted to JSON. The call reserves memory for all copies in one step, because
-    /// reserving it incrementally could deadlock with other calls.
+    /// Declares that this call is a JSON stream. It reserves memory for all copies of a message in one step, because reserving it
+    /// incrementally could deadlock with other calls.
     /// </summary>
-    public void UseJson(HttpContext context) => CreatePermits(context, JsonCopies);
+    public void UseJsonStream(HttpContext context) => CreatePermits(context, JsonCopies);
 
     /// <summary>Returns the call's permits, which are released when the call completes.</summary>
     public ResponsePermits GetPermits(HttpContext context) => FindPermits(context) ?? CreatePermits(context, copies: 1);
@@ -93,8 +93,7 @@ internal sealed class ResponseBudget(LimitTable limits, TimeProvider time)
         if (!IsSmall(context, bytes) && GetPermits(context) is var permits)
         {
             var permit = IsShort(context, bytes) ? permits.Short : permits.Large;
-            await ReserveCompleteAsync(
-                permit, bytes, LimitErrors.NoMemoryForResponse, () => TryAwaitTurnAsync(context, permit, bytes * permits.Copies));
+            await ReserveCompleteAsync(permit, bytes, LimitErrors.NoMemoryForResponse, () => TryAwaitTurnAsync(context, permit, bytes));
         }
     }
 
@@ -157,12 +156,11 @@ internal sealed class ResponseBudget(LimitTable limits, TimeProvider time)
     {
         // A write transaction can include a large range. Its response must not occupy all memory for writes.
         var permits = GetPermits(context);
-        var permit = bytes * permits.Copies <= _writes.ShareMax ? permits.Write : permits.Large;
+        var permit = bytes <= _writes.ShareMax ? permits.Write : permits.Large;
         var refusal = response is TxnResponse && !ResponseFacts.HasChanges(response)
             ? LimitErrors.NoMemoryForResponse
             : LimitErrors.NoMemoryForWriteResponse(bytes);
-        return ReserveCompleteAsync(
-            permit, bytes, refusal, () => permit.GrowAsync(bytes * permits.Copies, WriteTimeout, time, context.RequestAborted));
+        return ReserveCompleteAsync(permit, bytes, refusal, () => permit.GrowAsync(bytes, WriteTimeout, time, context.RequestAborted));
     }
 
     /// <summary>A complete response takes memory while it waits, so the waiting ones are limited too. The first may always wait.</summary>
@@ -172,7 +170,7 @@ internal sealed class ResponseBudget(LimitTable limits, TimeProvider time)
         try
         {
             var mayWait = waiting.Add(bytes) - bytes < waiting.Capacity;
-            if (mayWait ? !await wait() : !permit.TryGrow(bytes * caller.Limits.ResponseMemory!.Copies))
+            if (mayWait ? !await wait() : !permit.TryGrow(bytes))
                 throw (mayWait ? permit.Limit : waiting).Refuse(caller, refusal);
         }
         finally

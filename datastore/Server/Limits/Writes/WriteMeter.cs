@@ -4,7 +4,6 @@ using Raft.KeyValue;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.V1;
 using Raft.Server.Calls;
-using Raft.Server.Limits.Responses;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 
@@ -53,9 +52,7 @@ internal sealed class WriteMeter(ServerOptions options, LimitTable table, TimePr
             return (WriteCost.Estimate(command), null);
         }
 
-        var limits = new WriteLimits(
-            table.WriteMemory.Capacity, options.MaxRequestKeys > 0 ? options.MaxRequestKeys : null,
-            ResponseBudget.GetCopies(context));
+        var limits = new WriteLimits(table.WriteMemory.Capacity, options.MaxRequestKeys > 0 ? options.MaxRequestKeys : null);
         int? rescannedKeysMax = null;
         RpcErrors.ThrowIfError(
             command.Txn is { } txn ? RequestValidator.ValidateScans(txn, options.MaxTxnOps, out rescannedKeysMax) : null);

@@ -249,12 +249,12 @@ public sealed class ResponseBudgetTests
 
     /// <summary>Regression test: calls reserved memory for the response first and for its JSON later, and blocked each other.</summary>
     [Fact]
-    public async Task A_JSON_response_reserves_memory_for_all_of_its_copies_up_front()
+    public async Task A_JSON_stream_reserves_memory_for_all_of_its_copies_up_front()
     {
         var (first, second, third) = (new FakeCall(), new FakeCall(), new FakeCall());
         foreach (var call in new[] { first, second, third })
         {
-            _budget.UseJson(call.Context);
+            _budget.UseJsonStream(call.Context);
         }
 
         await ReadAsync(first, 1);
@@ -268,10 +268,6 @@ public sealed class ResponseBudgetTests
         Assert.Equal(all, _budget.ReservedBytes);
         await first.EndAsync();
         Assert.Equal(1, await waiting);
-
-        await second.EndAsync();
-        await _budget.EnsureReservedAsync(third.Context, new Protocol.Etcd.KeyValue { Value = Zeros(PartBytes - 4) });
-        Assert.Equal(all, _budget.ReservedBytes);
     }
 
     [Fact]
