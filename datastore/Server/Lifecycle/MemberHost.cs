@@ -258,7 +258,7 @@ internal sealed class MemberHost(
             return;
         }
 
-        _member = await RunningMember.StartAsync(
+        _member = await MemberStart.StartAsync(
             options, CreatePeerOptions(), _directory!, endpoint, Fail, source => _removal.TrySetResult(source), audit, limits, time,
             loggers);
         Volatile.Write(ref _running, _member);
