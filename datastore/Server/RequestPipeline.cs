@@ -68,7 +68,7 @@ internal sealed class RequestPipeline
 
         pipeline.Use(Get<MetadataAdmission>().AdmitAsync);
 
-        // Request streams do not need a reservation, because gRPC reads their messages one at a time.
+        // Request streams do not need a permit, because gRPC reads their messages one at a time.
         if (method?.Type is MethodType.Unary or MethodType.ServerStreaming)
         {
             var requests = Get<RequestBudget>();

@@ -23,7 +23,7 @@ public sealed class RevisionWatch(
     CancellationToken stop) : IAsyncDisposable
 {
     /// <summary>For this many checks, a watch may fail to reach a revision of the cluster.</summary>
-    private const int PatienceInitial = 5;
+    private const int ChecksInitial = 5;
 
     private const int WholeResponseBytesMax = 48 << 20;
 
@@ -41,7 +41,7 @@ public sealed class RevisionWatch(
 
     /// <summary>A revision that the cluster has had, with the number of checks since, and whether events have arrived.</summary>
     private (long Revision, int Checks, bool HasAdvanced) _goal;
-    private int _patience = PatienceInitial;
+    private int _checksMax = ChecksInitial;
 
     public Retry Retry { get; init; } = new() { Time = cluster.Time };
 
@@ -154,11 +154,11 @@ public sealed class RevisionWatch(
         RequestProgress(stream);
         if (IsConnected && Revision >= _goal.Revision)
         {
-            (_goal, _patience) = ((clusterRevision, 0, false), PatienceInitial);
+            (_goal, _checksMax) = ((clusterRevision, 0, false), ChecksInitial);
             return;
         }
 
-        if (++_goal.Checks < _patience)
+        if (++_goal.Checks < _checksMax)
             return;
 
         var answersChecks = ReferenceEquals(stream.Member, cluster.CurrentMember);
@@ -169,7 +169,7 @@ public sealed class RevisionWatch(
         }
 
         // A working member can need longer for one large response, or a slow link can.
-        _patience *= answersChecks && IsConnected ? 2 : 1;
+        _checksMax *= answersChecks && IsConnected ? 2 : 1;
         var error = new RpcException(new(
             StatusCode.Unavailable, $"the watch on {stream.Member.Url} is at revision {Revision}, but the cluster at {clusterRevision}"));
         Close();

@@ -18,7 +18,7 @@ internal sealed class AuditLog : IDisposable
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long the start and the stop of the process wait for the destination.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WriterTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ServerOptions _options;
     private readonly TimeProvider _time;
@@ -33,14 +33,14 @@ internal sealed class AuditLog : IDisposable
     {
         (_options, _time, _logger, _queue) = (options, time, logger, new(time));
         _accepted = CreateCounters("raft_server_audit_lines_total", "Lines that have entered the audit log.");
-        _dropped = CreateCounters("raft_server_audit_dropped_lines_total", "Lines that the audit log has dropped for lack of room.");
+        _dropped = CreateCounters("raft_server_audit_dropped_lines_total", "Lines that the audit log has dropped for a full buffer.");
         if (!Includes(AuditClass.Administration))
             return;
 
         AddEvent("Start");
         _writer = new(Run) { IsBackground = true, Name = "audit" };
         _writer.Start();
-        var error = _firstWrite.Task.Wait(Patience) ? _firstWrite.Task.Result : null;
+        var error = _firstWrite.Task.Wait(WriterTimeout) ? _firstWrite.Task.Result : null;
         if (error is DirectoryNotFoundException or UnauthorizedAccessException)
             throw new CannotStartException($"--audit-output: {error.Message} Name a file in a folder to which this user can write.");
     }
@@ -60,8 +60,8 @@ internal sealed class AuditLog : IDisposable
             return;
 
         // Anyone can make a call of administration fail, for example with an invalid request.
-        var room = entry is { Class: AuditClass.Administration, Result: AuditResult.Failed } ? AuditClass.Denial : entry.Class;
-        var isAccepted = _queue.TryAdd(AuditLine.Format(entry, _options.Name, _time.GetUtcNow()), entry.Class, room);
+        var buffer = entry is { Class: AuditClass.Administration, Result: AuditResult.Failed } ? AuditClass.Denial : entry.Class;
+        var isAccepted = _queue.TryAdd(AuditLine.Format(entry, _options.Name, _time.GetUtcNow()), entry.Class, buffer);
         (isAccepted ? _accepted : _dropped)[(int)entry.Class].Add(1);
     }
 
@@ -84,7 +84,7 @@ internal sealed class AuditLog : IDisposable
     {
         AddEvent("Stop");
         _queue.Close();
-        if (_writer?.Join(Patience) == false)
+        if (_writer?.Join(WriterTimeout) == false)
             _logger.AuditLinesLost(_options.Audit.Output);
     }
 

@@ -5,49 +5,49 @@ using System.Buffers;
 namespace Raft.Server.Auditing;
 
 /// <summary>
-/// The lines that wait for the destination, in order. Each class has its own room, so that a flood of one cannot push out another.
+/// The lines that wait for the destination, in order. Each class has its own buffer, so that a flood of one cannot push out another.
 /// Thread-safe; one thread takes the lines.
 /// </summary>
 internal sealed class AuditQueue(TimeProvider time)
 {
-    /// <summary>The room of each <see cref="AuditClass"/>, in bytes.</summary>
-    private static readonly long[] Room = [1 << 20, 1 << 20, 4 << 20, 2 << 20];
+    /// <summary>The size of the buffer of each <see cref="AuditClass"/>, in bytes.</summary>
+    private static readonly long[] BufferBytes = [1 << 20, 1 << 20, 4 << 20, 2 << 20];
 
     /// <summary>Not a <see cref="Lock"/>, because the thread waits on it.</summary>
     private readonly object _monitor = new();
-    private readonly long[] _bytes = new long[Room.Length];
+    private readonly long[] _bytes = new long[BufferBytes.Length];
     private AuditBatch _waiting = new();
     private bool _isClosed;
 
     /// <summary>Returns false if the line is dropped. It never waits for the destination.</summary>
-    /// <param name="room">The class whose room the line takes.</param>
-    public bool TryAdd(ReadOnlySpan<byte> line, AuditClass kind, AuditClass room)
+    /// <param name="buffer">The class whose buffer the line takes.</param>
+    public bool TryAdd(ReadOnlySpan<byte> line, AuditClass kind, AuditClass buffer)
     {
         lock (_monitor)
         {
             if (_waiting.IsEmpty)
                 Monitor.Pulse(_monitor);
-            if (_bytes[(int)room] + line.Length > Room[(int)room])
+            if (_bytes[(int)buffer] + line.Length > BufferBytes[(int)buffer])
             {
                 _waiting.Dropped[(int)kind]++;
                 _waiting.FirstDrop ??= time.GetUtcNow();
                 return false;
             }
 
-            _bytes[(int)room] += line.Length;
-            _waiting.Bytes[(int)room] += line.Length;
+            _bytes[(int)buffer] += line.Length;
+            _waiting.Bytes[(int)buffer] += line.Length;
             _waiting.Add(line);
             return true;
         }
     }
 
-    /// <summary>Frees the room of the previous batch, and waits for the next. Returns null once the queue is closed and empty.</summary>
+    /// <summary>Frees the buffers of the previous batch, and waits for the next. Returns null once the queue is closed and empty.</summary>
     public AuditBatch? Take(AuditBatch? written)
     {
         lock (_monitor)
         {
-            for (var room = 0; room < Room.Length; room++)
-                _bytes[room] -= written?.Bytes[room] ?? 0;
+            for (var buffer = 0; buffer < BufferBytes.Length; buffer++)
+                _bytes[buffer] -= written?.Bytes[buffer] ?? 0;
             while (_waiting.IsEmpty && !_isClosed)
                 Monitor.Wait(_monitor);
             (var batch, _waiting) = (_waiting, new());

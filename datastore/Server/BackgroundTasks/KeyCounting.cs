@@ -23,7 +23,7 @@ internal static class KeyCounting
             await timer.WaitForNextTickAsync(stop);
         }
 
-        var job = pace.Begin(patience: TimeSpan.MaxValue, stop);
+        var job = pace.Begin(yieldTime: TimeSpan.MaxValue, stop);
         do
         {
             // A step does not yield, because it retains the commits that it misses.

@@ -47,13 +47,13 @@ internal sealed class StateHashing(Node.Node node, StoreDamage damage, StorePace
     /// <param name="range">The range, which must not be empty.</param>
     /// <param name="isThrottled">Whether the hash yields to clients.</param>
     public Task<uint> HashAsync(StoreView view, HashRange range, bool isThrottled, CancellationToken cancellation) => RunAsync(
-        _checks, caller: null, isThrottled ? StorePace.Patience : TimeSpan.Zero,
+        _checks, caller: null, isThrottled ? StorePace.YieldTime : TimeSpan.Zero,
         read => view.HashBetween(range.CompactedRevision, range.Revision, read).HashKv, cancellation);
 
     /// <summary>Computes a hash for a client.</summary>
     public Task<StoreResult<HashKVResponse>> HashKvAsync(
         long revision, Caller caller, TimeSpan? timeout, CancellationToken cancellation) => RunAsync(
-        _requests, caller, StorePace.GetPatience(timeout),
+        _requests, caller, StorePace.GetYieldTime(timeout),
         read =>
         {
             using var view = node.Store.OpenView();
@@ -62,9 +62,9 @@ internal sealed class StateHashing(Node.Node node, StoreDamage damage, StorePace
         cancellation);
 
     private async Task<T> RunAsync<T>(
-        FairLimiter limiter, Caller? caller, TimeSpan patience, Func<Action<int>, T> hash, CancellationToken cancellation)
+        FairLimiter limiter, Caller? caller, TimeSpan yieldTime, Func<Action<int>, T> hash, CancellationToken cancellation)
     {
-        var job = pace.Begin(patience, cancellation);
+        var job = pace.Begin(yieldTime, cancellation);
         using var permit = await limiter.AcquireAsync(caller, amount: 1, cancellation);
         return await job.RunAsync(() => hash(_ => job.Yield()));
     }

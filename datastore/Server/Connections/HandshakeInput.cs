@@ -14,7 +14,7 @@ internal sealed class HandshakeInput(IDuplexPipe transport, HandshakeTurns turns
     : PipeReader, IDuplexPipe
 {
     /// <summary>The total time for which a handshake waits for its client.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan ClientTimeMax = TimeSpan.FromSeconds(10);
 
     private readonly PipeReader _input = transport.Input;
     private TimeSpan _waited;
@@ -66,7 +66,7 @@ internal sealed class HandshakeInput(IDuplexPipe transport, HandshakeTurns turns
     private async ValueTask AwaitClientAsync(CancellationToken cancellation)
     {
         var started = time.GetTimestamp();
-        using var expired = new CancellationTokenSource(_waited < Patience ? Patience - _waited : TimeSpan.Zero, time);
+        using var expired = new CancellationTokenSource(_waited < ClientTimeMax ? ClientTimeMax - _waited : TimeSpan.Zero, time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping, expired.Token);
         _input.AdvanceTo((await _input.ReadAsync(ended.Token)).Buffer.Start);
         _waited += time.GetElapsedTime(started);

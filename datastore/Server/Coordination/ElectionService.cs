@@ -115,7 +115,7 @@ internal sealed class ElectionService(CoordinationCalls calls, ResponseBudget re
     private static async Task<(ByteString Key, long Revision)?> SendFirstCandidateAsync(
         CoordinationCall call, WaiterQueue queue, long fromRevision, Func<ResponseHeader, Protocol.Etcd.KeyValue, Task> send)
     {
-        // The watch holds the memory reservation for the value, so it must stay open until the value has been sent.
+        // The watch holds the permit for the value, so it must stay open until the value has been sent.
         await using var watch = call.Watch();
         await queue.AddToAsync(watch, fromRevision);
         if (await watch.NextAsync(call.Ended) is not { Kv: var candidate })

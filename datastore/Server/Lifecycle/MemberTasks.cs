@@ -44,7 +44,7 @@ internal static class MemberTasks
             stop => KeyCounting.RunAsync(node.Store, member.Pace, () => node.Status.Consensus.Applied < logEnd, time, stop));
         tasks.Start("Marking compacted revisions", async stop =>
         {
-            var job = member.Pace.Begin(patience: TimeSpan.MaxValue, stop);
+            var job = member.Pace.Begin(yieldTime: TimeSpan.MaxValue, stop);
             await foreach (var scan in scans.ReadAllAsync(stop))
             {
                 await job.RunAsync(() => scan(job.Yield));

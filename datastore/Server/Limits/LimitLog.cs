@@ -24,7 +24,8 @@ internal sealed class LimitLog
                 if (throttle.TryPass() is { } omitted)
                 {
                     var holders = accounts.Read().Take(HoldersMax).Select(Describe).DefaultIfEmpty("none");
-                    logger.LimitRefused(limit.Name, NameOf(user, address), Describe(limit), limit.Remedy, string.Join("; ", holders), omitted);
+                    logger.LimitRefused(
+                        limit.Name, NameOf(user, address), Describe(limit), limit.Remedy, string.Join("; ", holders), omitted);
                 }
             };
         }

@@ -58,7 +58,7 @@ internal sealed class UnaryListWriter(HttpContext context) : ListWriter
 
     /// <summary>
     /// Pads the message. Clients report the status of a call only if its message is complete and valid, and they need that status to try
-    /// another member. The padding needs no reservation, because it is written in small steps.
+    /// another member. The padding needs no permit, because it is written in small steps.
     /// </summary>
     public override async Task FailAsync()
     {

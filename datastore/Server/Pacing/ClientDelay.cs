@@ -10,8 +10,8 @@ internal sealed class ClientDelay(TimeProvider time)
     /// <summary>The weight of a window in the usual delay, which thus reflects the last second or two without jobs.</summary>
     private const double WindowWeight = 0.1;
 
-    /// <summary>The share of a window up to which jobs cannot have caused its delay.</summary>
-    private const double QuietShare = 0.05;
+    /// <summary>The fraction of a window up to which jobs cannot have caused its delay.</summary>
+    private const double QuietFraction = 0.05;
 
     /// <summary>Very short delays vary by more than the factor.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(0.5);
@@ -59,7 +59,7 @@ internal sealed class ClientDelay(TimeProvider time)
             }
 
             var mean = _window.Delay / _window.Count;
-            if (_window.Work <= length * QuietShare)
+            if (_window.Work <= length * QuietFraction)
             {
                 _usual = _usual is { } usual ? usual + ((mean - usual) * WindowWeight) : mean;
             }

@@ -10,7 +10,7 @@ namespace Raft.Server.Pacing;
 /// </summary>
 /// <remarks>
 /// One work item wakes a group of streams, and then goes to the end of the thread pool's queue. While writes are in flight, each applied
-/// batch permits only a share of the waiting streams.
+/// batch permits only a fraction of the waiting streams.
 /// </remarks>
 internal sealed class FleetQueue : IDisposable
 {

@@ -8,7 +8,7 @@ internal readonly record struct WorkSlice(TimeSpan Cpu, TimeSpan Elapsed);
 /// <summary>Work on the whole store that keeps to the <see cref="StorePace"/>. Not thread-safe.</summary>
 /// <param name="pay">Returns the pause after a slice of work.</param>
 internal sealed class StoreJob(
-    Func<WorkSlice, TimeSpan> pay, Func<TimeSpan> readThreadClock, TimeSpan patience, TimeProvider time, CancellationToken cancellation)
+    Func<WorkSlice, TimeSpan> pay, Func<TimeSpan> readThreadClock, TimeSpan yieldTime, TimeProvider time, CancellationToken cancellation)
 {
     /// <summary>The rate at which sent files count as work. It includes the receiver, which may run on the same machine.</summary>
     private const double SentBytesPerSecond = 80 << 20;
@@ -74,5 +74,5 @@ internal sealed class StoreJob(
 
     private void EndSlice() => Pay(new(readThreadClock() - _sliceStart.Cpu, Age - _sliceStart.Age));
 
-    private void Pay(WorkSlice slice) => _resumeAt = Age < patience ? Age + pay(slice) : TimeSpan.Zero;
+    private void Pay(WorkSlice slice) => _resumeAt = Age < yieldTime ? Age + pay(slice) : TimeSpan.Zero;
 }

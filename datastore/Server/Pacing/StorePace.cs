@@ -17,7 +17,7 @@ namespace Raft.Server.Pacing;
 internal sealed class StorePace(Func<bool> hasQueue, Limit limit, TimeProvider time)
 {
     /// <summary>The time for which a job yields to clients by default. It then runs at full speed, because it keeps a view open.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
+    public static readonly TimeSpan YieldTime = TimeSpan.FromMinutes(20);
 
     /// <summary>The part of the budget that a backup takes while requests are queuing.</summary>
     private const double BackupFraction = 0.1;
@@ -45,15 +45,15 @@ internal sealed class StorePace(Func<bool> hasQueue, Limit limit, TimeProvider t
     public long UsedPercent => (long)(100 * AddRecent(TimeSpan.Zero).TotalSeconds);
 
     /// <summary>A client's job yields for less than half of its timeout, and not at all within a short one.</summary>
-    public static TimeSpan GetPatience(TimeSpan? timeout) =>
-        timeout is { } limit ? Min(Max(limit - ShortTimeout, TimeSpan.Zero) / 2, Patience) : Patience;
+    public static TimeSpan GetYieldTime(TimeSpan? timeout) =>
+        timeout is { } limit ? Min(Max(limit - ShortTimeout, TimeSpan.Zero) / 2, YieldTime) : YieldTime;
 
-    /// <param name="patience">How long the job yields to clients.</param>
-    public StoreJob Begin(TimeSpan patience, CancellationToken cancellation) => new(Pay, ThreadClock.Read, patience, time, cancellation);
+    /// <param name="yieldTime">How long the job yields to clients.</param>
+    public StoreJob Begin(TimeSpan yieldTime, CancellationToken cancellation) => new(Pay, ThreadClock.Read, yieldTime, time, cancellation);
 
     /// <summary>Begins a job that leaves most of the budget unused while requests are queuing, because backups are frequent.</summary>
     public StoreJob BeginBackup(CancellationToken cancellation) =>
-        new(slice => Pay(slice, BackupFraction), ThreadClock.Read, Patience, time, cancellation);
+        new(slice => Pay(slice, BackupFraction), ThreadClock.Read, YieldTime, time, cancellation);
 
     /// <summary>Pays for a slice of work that has just ended. Returns the pause before the job's next slice.</summary>
     public TimeSpan Pay(WorkSlice slice) => Pay(slice, fractionWithQueue: 1);

@@ -167,7 +167,7 @@ internal sealed class MaintenanceService(
         {
             await exports.SendAsync(
                 Call.Of(context).Caller, member.Node.Store,
-                () => member.Pace.Begin(StorePace.GetPatience(Call.Of(context).Deadline.Remaining), context.CancellationToken),
+                () => member.Pace.Begin(StorePace.GetYieldTime(Call.Of(context).Deadline.Remaining), context.CancellationToken),
                 (chunk, ended) =>
                 {
                     (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), options.EtcdVersion.Cluster);

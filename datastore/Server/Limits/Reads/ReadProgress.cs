@@ -19,7 +19,7 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
     private const int CheapBytesMax = 4 * 1024 * 1024;
 
     /// <summary>
-    /// Extra memory added to each reservation, in bytes, so that a growing response does not have to reserve memory for every part.
+    /// Extra memory added to each permit, in bytes, so that a growing response does not have to reserve memory for every part.
     /// </summary>
     private const int StepBytes = 256 * 1024;
 
@@ -100,7 +100,7 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
         }
     }
 
-    /// <summary>Releases the unused part of the reservation.</summary>
+    /// <summary>Releases the unused part of the permits.</summary>
     public void Complete() => _permits?.Release(ReservedBytes - (NeededBytes < ResponseBudget.LargeBytes ? 0 : NeededBytes));
 
     /// <summary>Discards the partial response and releases its memory.</summary>
@@ -115,7 +115,7 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
     /// needed so far.
     /// </summary>
     /// <inheritdoc cref="ResponseBudget.AwaitTurnAsync" path="/exception"/>
-    public Task RestartWithReservationAsync()
+    public Task RestartWithMemoryAsync()
     {
         var (bytes, memory) = (NeededBytes + (NeededBytes / 2), IsShort ? GetPermits().Short : GetPermits().Large);
         Restart();

@@ -47,7 +47,7 @@ internal sealed class ReadScheduler(LimitTable limits, ResponseBudget budget, Ti
                 // deadlock.
             }
 
-            await progress.RestartWithReservationAsync();
+            await progress.RestartWithMemoryAsync();
         }
     }
 

@@ -16,7 +16,7 @@ namespace Raft.Server.Limits.Watches;
 internal sealed class WatchScheduler(LimitTable limits, ResponseBudget responses, TimeProvider time)
 {
     /// <summary>A waiting stream holds nothing, and may have to outlast several rounds of streams that have stopped reading.</summary>
-    public static readonly TimeSpan ReservationTimeout = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan MemoryTimeout = TimeSpan.FromMinutes(1);
 
     private readonly FairLimiter _senders = new(limits.WatchSenders);
     private readonly SemaphoreSlim _hub = new(1);
@@ -99,7 +99,7 @@ internal sealed class WatchScheduler(LimitTable limits, ResponseBudget responses
         try
         {
             await Task.Yield();
-            var remaining = ReservationTimeout - time.GetElapsedTime(started);
+            var remaining = MemoryTimeout - time.GetElapsedTime(started);
             return await responses.ReserveMessageAsync(context, bytes, remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero);
         }
         finally

@@ -13,7 +13,7 @@ public sealed class FairLimiterModelTests
     /// <summary>A call ends at the latest this many steps after its turn.</summary>
     private const int HoldStepsMax = 6;
 
-    /// <summary>The longest wait of these seeds takes about a third of this. Without turns, the largest calls wait for the whole run.</summary>
+    /// <summary>If small calls could always pass, the largest ones would wait for the whole run.</summary>
     private const int WaitStepsMax = Steps / 3;
 
     [Theory]
@@ -69,9 +69,8 @@ public sealed class FairLimiterModelTests
 
             Check(_turns > 100 && _departures > 10, "the run has not exercised the queue");
             Check(_limiter.Limit.Used == 0 && !_limiter.HasWaiters, "something remains");
-            Check(
-                Enumerable.Range(0, Callers).All(caller => _limiter.TryAcquire(TestLimits.CallerOf($"{caller}"), Capacity / Callers) is { }),
-                "capacity has leaked");
+            for (var caller = 0; caller < Callers; caller++)
+                Check(_limiter.TryAcquire(TestLimits.CallerOf($"{caller}"), Capacity / Callers) is not null, "capacity has leaked");
         }
 
         private Task StartAsync()

@@ -25,7 +25,7 @@ public sealed class HandshakeTests
         await quick.SendAsync();
         await quick.ReadAsync();
 
-        _time.Advance(HandshakeInput.Patience);
+        _time.Advance(HandshakeInput.ClientTimeMax);
         foreach (var wait in waits)
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => wait);
     }
@@ -42,7 +42,7 @@ public sealed class HandshakeTests
         await fresh.SendAsync();
         var starting = fresh.ReadAsync();
         await begun.SendAsync();
-        _time.Advance(2 * HandshakeInput.Patience);
+        _time.Advance(2 * HandshakeInput.ClientTimeMax);
 
         holder.Input.EndHandshake();
         await continuing;

@@ -29,7 +29,7 @@ public sealed class SnapshotExportsTests
         await ExportAsync(0);
 
         Task ExportAsync(int delayMs) => exports.SendAsync(
-            TestLimits.CallerOf("a"), store, () => pace.Begin(StorePace.Patience, CancellationToken.None),
+            TestLimits.CallerOf("a"), store, () => pace.Begin(StorePace.YieldTime, CancellationToken.None),
             (_, ended) => Task.Delay(delayMs, ended), CancellationToken.None);
     }
 }

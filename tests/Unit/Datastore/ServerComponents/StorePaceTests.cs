@@ -26,7 +26,7 @@ public sealed class StorePaceTests
     {
         var pace = CreatePace(hasQueue, processors);
 
-        var shares = Run([.. Enumerable.Range(0, jobs).Select(_ => pace.Begin(StorePace.Patience, CancellationToken.None))]);
+        var shares = Run([.. Enumerable.Range(0, jobs).Select(_ => pace.Begin(StorePace.YieldTime, CancellationToken.None))]);
 
         Assert.All(shares, share => Assert.Equal(each, share, tolerance: 0.01));
     }
@@ -42,7 +42,7 @@ public sealed class StorePaceTests
         var pace = CreatePace(hasQueue: false);
         Run(() => pace.Delay.Add(TimeSpan.FromMilliseconds(usualMs)));
 
-        var shares = Run(() => pace.Delay.Add(TimeSpan.FromMilliseconds(laterMs)), pace.Begin(StorePace.Patience, CancellationToken.None));
+        var shares = Run(() => pace.Delay.Add(TimeSpan.FromMilliseconds(laterMs)), pace.Begin(StorePace.YieldTime, CancellationToken.None));
 
         Assert.Equal(share, shares[0], tolerance: 0.02);
     }
@@ -51,7 +51,7 @@ public sealed class StorePaceTests
     public void A_job_regains_its_speed_when_the_delay_is_usual_again()
     {
         var pace = CreatePace(hasQueue: false);
-        var job = pace.Begin(StorePace.Patience, CancellationToken.None);
+        var job = pace.Begin(StorePace.YieldTime, CancellationToken.None);
         Run(() => pace.Delay.Add(TimeSpan.FromMilliseconds(4)));
         Run(() => pace.Delay.Add(TimeSpan.FromMilliseconds(20)), job);
 
@@ -87,7 +87,7 @@ public sealed class StorePaceTests
     public void A_backup_leaves_the_rest_of_the_budget_to_other_jobs()
     {
         var pace = CreatePace();
-        var shares = Run(pace.BeginBackup(CancellationToken.None), pace.Begin(StorePace.Patience, CancellationToken.None));
+        var shares = Run(pace.BeginBackup(CancellationToken.None), pace.Begin(StorePace.YieldTime, CancellationToken.None));
         Assert.Equal(0.05, shares[0], tolerance: 0.01);
         Assert.Equal(0.45, shares[1], tolerance: 0.01);
     }
@@ -99,7 +99,7 @@ public sealed class StorePaceTests
         var old = pace.BeginBackup(CancellationToken.None);
         _time.Advance(TimeSpan.FromMinutes(20));
 
-        var shares = Run(old, pace.Begin(StorePace.Patience, CancellationToken.None));
+        var shares = Run(old, pace.Begin(StorePace.YieldTime, CancellationToken.None));
 
         Assert.Equal(1, shares[0], tolerance: 0.01);
         Assert.Equal(0.5, shares[1], tolerance: 0.01);
@@ -111,7 +111,7 @@ public sealed class StorePaceTests
     [InlineData(600, 0.5)]
     public void A_job_stops_pausing_long_before_its_timeout(int timeoutSeconds, double share)
     {
-        var job = CreatePace().Begin(StorePace.GetPatience(TimeSpan.FromSeconds(timeoutSeconds)), CancellationToken.None);
+        var job = CreatePace().Begin(StorePace.GetYieldTime(TimeSpan.FromSeconds(timeoutSeconds)), CancellationToken.None);
         Assert.Equal(share, Run(job)[0], tolerance: 0.01);
     }
 
@@ -124,7 +124,7 @@ public sealed class StorePaceTests
         Assert.Equal(TimeSpan.FromSeconds(1), pace.Pay(new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(1))));
         _time.Advance(TimeSpan.FromSeconds(1));
 
-        Assert.Equal(0.5, Run(pace.Begin(StorePace.Patience, CancellationToken.None))[0], tolerance: 0.01);
+        Assert.Equal(0.5, Run(pace.Begin(StorePace.YieldTime, CancellationToken.None))[0], tolerance: 0.01);
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class StorePaceTests
         var paid = new TaskCompletionSource<WorkSlice>(TaskCreationOptions.RunContinuationsAsynchronously);
         var job = new StoreJob(
             slice => TimeSpan.FromHours(paid.TrySetResult(slice) ? 1 : 0), () => (_time.GetUtcNow() - _time.Start) / SliceMs,
-            StorePace.Patience, _time, cancellation.Token);
+            StorePace.YieldTime, _time, cancellation.Token);
         var scan = job.RunAsync<int>(() =>
         {
             for (; ; job.Yield())
