@@ -94,6 +94,7 @@ internal sealed class LoadCommand
             Part.Growth => new GrowthPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Bystander => new BystanderPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Tenants => new TenantsPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
+            Part.Limits => new LimitsPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
             Part.ControlPlane => new ControlPlanePart(
                 plan, GetPath(options, _apiServer), GetPath(options, _etcdctl), Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Fleets => new FleetsPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
@@ -126,7 +127,7 @@ internal sealed class LoadCommand
             Part.Workloads when options.GetValue(_newerEtcd) is null => [ServerKind.Raft, ServerKind.Etcd, ServerKind.Ceiling],
             Part.Workloads => [ServerKind.Raft, ServerKind.Etcd, ServerKind.NewerEtcd, ServerKind.Ceiling],
             Part.Fleets when options.GetValue(_newerEtcd) is not null => [ServerKind.Raft, ServerKind.NewerEtcd],
-            Part.Endurance or Part.Disk or Part.Large or Part.Pause or Part.Compare or Part.Counts => [ServerKind.Raft],
+            Part.Endurance or Part.Disk or Part.Large or Part.Pause or Part.Compare or Part.Counts or Part.Limits => [ServerKind.Raft],
             _ => [ServerKind.Raft, ServerKind.Etcd],
         };
         if (options.GetValue(_baseline) is not null)

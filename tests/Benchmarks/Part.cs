@@ -20,6 +20,7 @@ internal enum Part
 
     // These have no place in the report.
     Tenants,
+    Limits,
     Compare,
     Counts,
 }

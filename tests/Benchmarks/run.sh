@@ -11,6 +11,7 @@
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
 #   run.sh --part bystander    measures a quiet client during ten disturbances, in about 25 minutes; --only fleet,leader selects some
 #   run.sh --part tenants      prints the disturbances of a busy user (list, compare, put), and the time for `usage`
+#   run.sh --part limits       fills each limit on memory of a member with 256 MiB and 800 agents; needs root; --only a+b combines them
 #   run.sh --part counts       checks the work per operation against counts.md; --update rewrites that table
 #   run.sh --part control-plane  compares stores of 3 and 10 GB under 250 puts of 11 KB per second; this takes about an hour
 #   run.sh --part fleets       compares 1,000 agents (--keys) through restarts, and the writes of many nodes, in about 20 minutes
@@ -95,7 +96,7 @@ if [[ $* =~ --part[\ =](bystander|compare) ]]; then
 fi
 if [[ $* =~ --part[\ =]compare ]]; then exec "${run[@]}" --data "$data" --raft "$server" "$@"; fi
 
-if [[ $* =~ ^(--part[\ =][a-z-]+)?$ && $* != *tenants ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
+if [[ $* =~ ^(--part[\ =][a-z-]+)?$ && $* != *tenants && $* != *limits ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
 if [[ $* =~ --part[\ =]store ]]; then options+=(--tool "$("$project/etcd-benchmark.sh")"); fi
 if [[ $* =~ --part[\ =](lists|control-plane|endurance|migration) ]]; then options+=(--api-server "$(find_api_server)"); fi
 if [[ $* =~ --part[\ =](endurance|migration) ]]; then

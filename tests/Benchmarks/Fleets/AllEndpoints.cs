@@ -99,7 +99,8 @@ internal sealed class AllEndpoints
             };
 
             // The stream is already encrypted.
-            using var channel = GrpcChannel.ForAddress($"http://127.0.0.1:{port}", new() { HttpHandler = handler });
+            using var channel = GrpcChannel.ForAddress(
+                $"http://127.0.0.1:{port}", new() { HttpHandler = handler, MaxReceiveMessageSize = null });
             var probe = new RangeRequest { Key = ByteString.CopyFromUtf8("probe"), Serializable = true };
             await new KV.KVClient(channel).RangeAsync(probe, deadline: deadline, cancellationToken: end);
             Volatile.Write(ref _connected[index], channel);

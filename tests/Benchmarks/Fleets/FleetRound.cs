@@ -25,13 +25,20 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
     private readonly List<FleetAgent> _agents = [];
     private readonly List<Task> _running = [];
 
-    public async Task RunAsync(TimeSpan changesTime)
+    /// <summary>Lets the fleet join. Returns the term from before that.</summary>
+    public async Task<ulong> StartAsync()
     {
         await Parallel.ForAsync(
             0, FleetAgent.Prefixes * KeysPerPrefix, end,
             async (key, _) => await PutAsync(key % FleetAgent.Prefixes, key / FleetAgent.Prefixes));
-        var (_, firstTerm) = await cluster.FindLeaderAsync(_writer, end);
+        var (_, term) = await cluster.FindLeaderAsync(_writer, end);
         await MeasureAsync("join", JoinAsync);
+        return term;
+    }
+
+    public async Task RunAsync(TimeSpan changesTime)
+    {
+        var firstTerm = await StartAsync();
         record(FailedWrites, _agents.Sum(static agent => agent.FailedWrites));
 
         // Stopping a leader takes one election, and a rolling restart can meet the leader more than once.
@@ -41,10 +48,12 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
             foreach (var member in cluster.Members)
             {
                 planned += (await cluster.FindLeaderAsync(_writer, end)).Member == member ? 1 : 0;
+                await cluster.Limits.CollectRefusalsAsync(member);
                 await member.Process!.TerminateAsync();
                 await cluster.RestartAsync(member);
             }
         });
+        await cluster.Limits.CollectRefusalsAsync(cluster.Members);
         var restarting = Task.CompletedTask;
         await MeasureAsync("leader killed", async () =>
         {
@@ -57,6 +66,7 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
         record(LostLeases, _agents.Sum(static agent => agent.LostLeases));
         record("fleet: memory of a member (MiB)", cluster.Members.Max(static member => Usage.Of(member.Process!).AnonymousBytes) >> 20);
         await SendChangesAsync(changesTime);
+        await cluster.Limits.CollectRefusalsAsync(cluster.Members);
     }
 
     private async Task JoinAsync()
@@ -95,7 +105,7 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
     }
 
     /// <summary>Makes a change, and returns whether all agents have got it, and have their leases, in time.</summary>
-    private async Task<bool> WaitUntilServedAsync()
+    public async Task<bool> WaitUntilServedAsync()
     {
         var revision = await PutAsync(prefix: 0, number: 0);
         return await WaitForAllAsync(agent => agent.IsServed(revision));

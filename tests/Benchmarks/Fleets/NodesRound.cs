@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Benchmarks.ControlPlane;
+using Raft.Benchmarks.Servers;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Benchmarks.Fleets;
@@ -45,6 +46,8 @@ internal sealed class NodesRound(TlsCluster cluster, Action<string, double> reco
             using (var over = new CancellationTokenSource(stepTime))
                 await writes.RunAsync(over.Token);
             var (latencies, failures) = writes.Take();
+            if (nodes <= ServerKind.NodesPerCore)
+                await cluster.Limits.CollectRefusalsAsync(cluster.Members);
             if (nodes == FirstNodes)
             {
                 record(CpuPerWrite, cluster.ReadCpuSeconds().Zip(before, static (now, then) => now - then).Max() * 1e6 / latencies.Count);

@@ -6,20 +6,20 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Benchmarks.Fleets;
 
-/// <summary>Three members that demand certificates from their clients and from each other.</summary>
+/// <summary>Members that demand certificates from their clients and from each other.</summary>
 internal sealed class TlsCluster : IAsyncDisposable
 {
     private readonly DirectoryInfo _certificates = Directory.CreateTempSubdirectory("raft-bench-");
     private readonly LocalCluster _cluster;
 
-    public TlsCluster(ServerKind kind, DirectoryInfo data)
+    public TlsCluster(ServerKind kind, DirectoryInfo data, int size = 3)
     {
         using var authority = new TestAuthority("benchmark");
         File.WriteAllText(PathOf("ca.crt"), authority.Certificate.ExportCertificatePem());
         authority.Issue(_certificates.FullName, "member");
         authority.Issue(_certificates.FullName, "client");
         ClientContext = TlsClientStream.CreateContext(PathOf("client.crt"), PathOf("client.key"));
-        _cluster = new(kind.Program.With([.. GetFlags("--"), .. GetFlags("--peer-")]), size: 3, data.FullName);
+        _cluster = new(kind.Program.With([.. GetFlags("--"), .. GetFlags("--peer-")]), size, data.FullName);
 
         string[] GetFlags(string side) =>
         [
@@ -31,6 +31,8 @@ internal sealed class TlsCluster : IAsyncDisposable
     public IReadOnlyList<LocalMember> Members => _cluster.Members;
 
     public nint ClientContext { get; }
+
+    public LimitFigures Limits { get; } = new();
 
     public Task StartAsync()
     {

@@ -45,6 +45,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
             await using var cluster = new MeasuredCluster(kind.ForLargeStore(), plan.Data);
             await cluster.StartAsync();
             await ApiServerRound.RunAsync(cluster, samples, apiServer, SteadyTime, _apiResults.RecorderOf(kind.Name), stop);
+            await RecordRefusalsAsync(cluster, _apiResults.RecorderOf(kind.Name));
         }
 
         var (small, large) = (plan.Keys * samples.AverageBytes / 1e9, largePods * samples.AverageBytes / 1e9);
@@ -68,7 +69,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
 
             {_apiResults.FormatSpreads()}
             """);
-        return new([.. GetTargets()], text, HasFailures: false)
+        return new([.. GetTargets()], text, HasFailures: _results.HasRefusals || _apiResults.HasRefusals)
         {
             Headlines =
             [
@@ -76,6 +77,12 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
                 Headline.Of($"add a member with {small:0.#} GB of pods (s)", server => Of(server, $"{NewMember}: {Duration}")),
             ],
         };
+    }
+
+    private static async Task RecordRefusalsAsync(MeasuredCluster cluster, Action<string, double> record)
+    {
+        await cluster.Limits.CollectRefusalsAsync(cluster.Members);
+        cluster.Limits.RecordRefusals(record);
     }
 
     private async Task RunRoundAsync(ServerKind kind, string column, PodSamples samples, int pods)
@@ -105,8 +112,13 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
             ("new", () => round.ReplaceAsync(NewMember)),
         ];
         foreach (var (_, run) in rows.Take(kind.Name == ServerKind.Baseline ? 3 : rows.Length).Where(row => IsSelected(row.Name)))
+        {
+            await cluster.Limits.CollectRefusalsAsync(cluster.Members); // some rows stop a member
             await run();
+        }
+
         round.RecordMemory();
+        await RecordRefusalsAsync(cluster, record);
     }
 
     private IEnumerable<TargetRow> GetTargets()

@@ -20,12 +20,17 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
     public async Task<PartReport> RunAsync()
     {
         var duration = TimeSpan.FromSeconds(plan.Seconds ?? 6);
-        await RunAsync("agents", (cluster, record, end) => new FleetRound(cluster, plan.Keys, record, end).RunAsync(duration));
-        await RunAsync("nodes", (cluster, record, end) => new NodesRound(cluster, record, end).RunAsync(duration));
+        await RunAsync(
+            "agents", kind => kind.ForFleet(plan.Keys),
+            (cluster, record, end) => new FleetRound(cluster, plan.Keys, record, end).RunAsync(duration));
+        await RunAsync(
+            "nodes", kind => kind.ForFleet(ServerKind.AgentsPerGiB),
+            (cluster, record, end) => new NodesRound(cluster, record, end).RunAsync(duration));
         var text = string.Create(CultureInfo.InvariantCulture, $"""
             {_figures.FormatSpreads()}
 
             All connections use TLS with client certificates. Like etcd's Go client, each client connects to every member.
+            This server has the advised memory: {ServerKind.GetFleetMemory(plan.Keys) >> 20:N0} MiB for the fleet, and 1 GiB for the nodes.
 
             - **Fleet:** {plan.Keys:N0} agents start at {FleetRound.JoinsPerSecond} per second, each at its own address. An agent renews a
               lease of {FleetAgent.LeaseSeconds} s, and lists and watches {FleetAgent.Prefixes} prefixes of {FleetRound.KeysPerPrefix} keys.
@@ -39,11 +44,11 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
         return new(
             [
                 AtMost(0, FleetRound.FailedWrites), AtMost(0, FleetRound.LostLeases), AtMost(0, FleetRound.UnplannedElections),
-                AtMost(50, FleetRound.MedianPut), AtMost(500, FleetRound.LongestDelay),
+                AtMost(0, LimitFigures.Title), AtMost(50, FleetRound.MedianPut), AtMost(500, FleetRound.LongestDelay),
                 TargetRow.AtMost(
                     0.67, $"{NodesRound.CpuPerWrite} / baseline", _figures.RatioTo(ServerKind.Baseline, NodesRound.CpuPerWrite)),
             ],
-            text, HasFailures: false)
+            text, HasFailures: _figures.HasRefusals)
         {
             Headlines =
             [
@@ -56,14 +61,16 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
             TargetRow.AtMost(limit, title, _figures.Of(ServerKind.Raft, title) is var rounds && limit == 0 ? rounds.Highest : rounds);
     }
 
-    private async Task RunAsync(string group, Func<TlsCluster, Action<string, double>, CancellationToken, Task> run)
+    private async Task RunAsync(
+        string group, Func<ServerKind, ServerKind> size, Func<TlsCluster, Action<string, double>, CancellationToken, Task> run)
     {
         foreach (var kind in only?.Contains(group) ?? true ? plan.Alternate(3) : [])
         {
-            await using var cluster = new TlsCluster(kind, plan.Data);
+            await using var cluster = new TlsCluster(size(kind), plan.Data);
             await cluster.StartAsync();
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
             await run(cluster, _figures.RecorderOf(kind.Name), end.Token).WaitAsync(RoundTimeout, stop);
+            cluster.Limits.RecordRefusals(_figures.RecorderOf(kind.Name));
             await end.CancelAsync();
         }
     }

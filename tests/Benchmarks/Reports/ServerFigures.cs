@@ -11,6 +11,10 @@ internal sealed class ServerFigures
 
     public IEnumerable<string> Titles => _results.Select(static result => result.Title).Distinct();
 
+    /// <summary>Whether a limit of this server has refused anything. Ordinary work must meet no limit.</summary>
+    public bool HasRefusals => _results.Exists(static result =>
+        result is { Title: LimitFigures.Title, Value: > 0 } && result.Server.StartsWith(ServerKind.Raft, StringComparison.Ordinal));
+
     public Action<string, double> RecorderOf(string server) => (title, value) =>
     {
         _results.Add((server, title, value));

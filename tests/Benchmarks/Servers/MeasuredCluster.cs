@@ -21,6 +21,8 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
 
     public ServerKind Kind => kind;
 
+    public LimitFigures Limits { get; } = new();
+
     public IReadOnlyList<LocalMember> Members => _cluster.Members;
 
     /// <summary>The highest anonymous memory of any member.</summary>

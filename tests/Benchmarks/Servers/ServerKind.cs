@@ -22,6 +22,9 @@ internal sealed record ServerKind(ServerProgram Program, bool IsDurable)
 
     public const string Ceiling = "ceiling";
 
+    /// <summary>The advice of the production guide.</summary>
+    public const int AgentsInLeastMemory = 800, AgentsPerGiB = 3_500, NodesPerCore = 20_000;
+
     // Raises the quota, because a long run would exceed etcd's default.
     private const string Quota = "--quota-backend-bytes=8589934592";
 
@@ -47,13 +50,13 @@ internal sealed record ServerKind(ServerProgram Program, bool IsDurable)
         : "This server has `--memory-limit=1GiB`. **Nothing enforces that here,** so its page cache can use the whole machine.";
 
     /// <summary>Sets the memory limit of this server, and a quota that holds tens of GB. etcd cannot run within that limit.</summary>
-    public ServerKind ForLargeStore() => IsEtcd ? this : this with
-    {
-        Program = Program.With("--memory-limit=1GiB", $"--quota-backend-bytes={64L << 30}") with
-        {
-            EnforcedMemoryBytes = MemoryGroup.IsAvailable() ? 1L << 30 : null,
-        },
-    };
+    public ServerKind ForLargeStore() => WithMemory(1L << 30, $"--quota-backend-bytes={64L << 30}");
+
+    /// <summary>Gives this server the memory that the manual advises for a fleet.</summary>
+    public ServerKind ForFleet(int agents) => WithMemory(GetFleetMemory(agents));
+
+    public static long GetFleetMemory(int agents) =>
+        agents <= AgentsInLeastMemory ? 256L << 20 : (1L + ((agents - 1) / AgentsPerGiB)) << 30;
 
     /// <summary>Makes the sizes of pools and caches independent of the machine's cores and memory.</summary>
     public ServerKind OnFixedMachine() => this with
@@ -77,4 +80,12 @@ internal sealed record ServerKind(ServerProgram Program, bool IsDurable)
             Variables = Variables,
         },
         IsDurable: false);
+
+    private ServerKind WithMemory(long bytes, params string[] options) => IsEtcd ? this : this with
+    {
+        Program = Program.With([$"--memory-limit={bytes >> 20}MiB", .. options]) with
+        {
+            EnforcedMemoryBytes = MemoryGroup.IsAvailable() ? bytes : null,
+        },
+    };
 }
