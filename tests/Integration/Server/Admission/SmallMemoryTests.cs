@@ -72,6 +72,26 @@ public sealed class SmallMemoryTests
             Assert.Equal(Keys, (await ListReader.ReadAsync(url, form, all, pause)).Kvs.Count);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_JSON_transaction_returns_as_much_as_one_over_gRPC(bool alsoWrites)
+    {
+        const int Keys = 200;
+        await using var cluster = await StartAsync(mebibytes: 256);
+        await new BulkClient(cluster.GetChannel(cluster.Members[0])).FillAsync("a/", Keys, 100_000);
+        using var http = new HttpClient { BaseAddress = new(cluster.Members[0].ClientUrl) };
+        var put = alsoWrites ? """,{"request_put":{"key":"Yg=="}}""" : "";
+        using var request = new StringContent($$$"""{"success":[{"request_range":{"key":"YQ==","range_end":"Yg=="}}{{{put}}}]}""");
+
+        using var response = await http.PostAsync(new Uri("/v3/kv/txn", UriKind.Relative), request, Stop);
+
+        var json = await response.Content.ReadAsStringAsync(Stop);
+        Assert.True(response.IsSuccessStatusCode, json[..Math.Min(json.Length, 300)]);
+        var pairs = TxnResponse.Parser.ParseJson(json).Responses[0].ResponseRange.Kvs;
+        Assert.Equal(Keys, pairs.Count(static pair => pair.Value.Length == 100_000));
+    }
+
     [Fact]
     public async Task Names_the_minimum_if_it_has_less_memory()
     {

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
 using Raft.Server.Options;
 
 namespace Raft.Server.Tests.Fixtures;
@@ -42,9 +43,19 @@ internal sealed class InProcessServer : IAsyncDisposable
     public static Task<InProcessServer> StartAsync(params string[] arguments) => StartAsync(static options => options, arguments);
 
     /// <param name="change">Sets options that no flag can set.</param>
-    public static async Task<InProcessServer> StartAsync(Func<ServerOptions, ServerOptions> change, params string[] arguments)
+    public static Task<InProcessServer> StartAsync(Func<ServerOptions, ServerOptions> change, params string[] arguments) =>
+        StartAsync(new InProcessServer(arguments, change));
+
+    /// <param name="resize">Changes the sizes of limits before the member starts.</param>
+    public static Task<InProcessServer> StartWithLimitsAsync(Action<LimitTable> resize, params string[] arguments)
     {
-        var server = new InProcessServer(arguments, change);
+        var server = new InProcessServer(arguments, static options => options);
+        resize(server._app.Services.GetRequiredService<LimitTable>());
+        return StartAsync(server);
+    }
+
+    private static async Task<InProcessServer> StartAsync(InProcessServer server)
+    {
         await server._app.Services.GetRequiredService<MemberHost>().StartAsync(default);
         await server._app.StartAsync();
         return server;

@@ -41,6 +41,22 @@ public sealed class TraceTests
     }
 
     [Fact]
+    public async Task A_span_names_the_limit_at_which_its_call_has_waited()
+    {
+        await using var collector = await TraceCollector.StartAsync();
+        await using var cluster = await LocalCluster.StartAsync(size: 1, collector.Options);
+        var channel = cluster.GetChannel(cluster.Members[0]);
+        await new Protocol.V1.Tenants.TenantsClient(channel).SetQuotaAsync(new() { Quota = new() { Prefix = Key, WriteRate = 1_000 } });
+
+        await Until.TrueAsync("the span arrives", async () =>
+        {
+            var put = new PutRequest { Key = Key, Value = ByteString.CopyFrom(new byte[500]) };
+            await new KV.KVClient(channel).PutAsync(put, Trace(1, isSampled: true));
+            return collector.Requests.Any(static request => request.Span.IndexOf("write_rate"u8) >= 0);
+        });
+    }
+
+    [Fact]
     public async Task A_collector_that_never_answers_holds_up_neither_calls_nor_the_stop()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);

@@ -88,8 +88,9 @@ public sealed class TenantTests
         {
             var put = kv.PutAsync(new() { Key = Bytes("slow/late") }, deadline: DateTime.UtcNow.AddSeconds(1));
             await Assert.ThrowsAsync<RpcException>(() => put.ResponseAsync);
-            return Regex.IsMatch(cluster.Members[0].Process!.Output, @"'slow/late' took \d+ ms \(queued \d{3}");
+            return Regex.IsMatch(cluster.Members[0].Process!.Output, @"'slow/late' took \d+ ms \(queued \d{3}.* at the limit write_rate;");
         });
+        Assert.Matches(@" Put +slow/ .* write_rate\n", await RunAsync(cluster, "top"));
     }
 
     [Fact]
