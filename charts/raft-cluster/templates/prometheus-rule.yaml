@@ -153,6 +153,14 @@ spec:
         summary: Writes to cluster {{ $cluster }} are failing.
         description: '{{ `{{ $value | printf "%.0f" }}` }} proposals per second have been failing for 15 minutes.'
         runbook_url: {{ $runbooks }}/RaftProposalsFailing.md
+    - alert: RaftLimitRefusing
+      expr: sum by (namespace, cluster, limit) (rate(raft_server_limit_refusals_total{ {{- $of -}} }[5m])) > 0
+      for: 15m
+      labels: {severity: warning}
+      annotations:
+        summary: The limit {{ `{{ $labels.limit }}` }} of cluster {{ $cluster }} keeps refusing clients.
+        description: This limit has refused calls, watches or connections for 15 minutes. Its name leads to the remedy.
+        runbook_url: {{ $runbooks }}/RaftLimitRefusing.md
     - alert: RaftLeaderUnstable
       expr: max by (namespace, cluster) (increase(etcd_server_leader_changes_seen_total{ {{- $of -}} }[15m])) >= 4
       for: 5m

@@ -66,6 +66,10 @@ public sealed partial class AlertTests
         new("RaftProposalsFailing",
             [$"etcd_server_proposals_failed_total{{{OfMember}}} 0+600x200"],
             [$"etcd_server_proposals_failed_total{{{OfMember}}} 0+60x200"], "10"),
+        new("RaftLimitRefusing",
+            [$"raft_server_limit_refusals_total{{{OfMember},limit=\"open_calls\"}} 0+1x200"],
+            [$"raft_server_limit_refusals_total{{{OfMember},limit=\"open_calls\"}} 0x142 100+100x3 400x50"], // a short burst
+            Label: ("limit", "open_calls")),
         new("RaftLeaderUnstable",
             [$"etcd_server_leader_changes_seen_total{{{OfMember}}} 0+1x200"],
             [$"etcd_server_leader_changes_seen_total{{{OfMember}}} 0+0.1x200"], "15"),
