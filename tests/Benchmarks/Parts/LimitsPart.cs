@@ -49,9 +49,12 @@ internal sealed class LimitsPart(BenchmarkPlan plan, string[]? only, Cancellatio
         for (var isServing = true; isServing && pending.TryDequeue(out var limits);)
         {
             var result = await FillAsync(cluster, limits, number: 1 + results.Count);
-            isServing = !cluster.Members[0].Process!.HasExited && await fleet.WaitUntilServedAsync();
+            var (member, serving) = (cluster.Members[0].Process!, fleet.WaitUntilServedAsync());
+            while (!serving.IsCompleted && !member.HasExited)
+                await Task.Delay(AllEndpoints.RetryPause, stop);
+            isServing = !member.HasExited && await serving;
             results.Add(result with { HasSurvived = isServing });
-            await Console.Error.WriteLineAsync($"{results[^1]}");
+            await Console.Error.WriteLineAsync($"{results[^1]}{(isServing ? "" : $"\n{member.RecentOutput}")}");
         }
 
         await end.CancelAsync();
@@ -70,7 +73,8 @@ internal sealed class LimitsPart(BenchmarkPlan plan, string[]? only, Cancellatio
                 var now = await LimitFigures.ReadAsync(member);
                 result = result with
                 {
-                    Use = Math.Max(result.Use, limits.Min(limit => now[("used", limit)] / now[("capacity", limit)])),
+                    Use = Math.Max(result.Use, limits.Min(limit =>
+                        now.GetValueOrDefault(("used", limit)) / now.GetValueOrDefault(("capacity", limit), 1))),
                     Refusals = now.Where(static one => one.Key.Metric == "refusals_total").Sum(one => one.Value - before[one.Key]),
                     Bytes = Math.Max(result.Bytes, Usage.Of(member.Process!).AnonymousBytes),
                 };
