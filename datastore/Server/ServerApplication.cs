@@ -71,6 +71,7 @@ internal static class ServerApplication
         });
         builder.WebHost.ConfigureKestrel(
             kestrel => ListenerConfiguration.Configure(kestrel, options, clientCertificates, peerCertificates));
+        builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(_ => new BlockPool(options.Memory.IdleBufferBytes));
         builder.Services.AddSingleton(new PeerCertificates(peerCertificates));
         builder.Services.AddSingleton(tokenSigning);
         AddServices(builder.Services, options);

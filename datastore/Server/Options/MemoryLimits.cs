@@ -71,7 +71,7 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// <summary>Maximum total size of unsent events, in bytes.</summary>
     public long UnsentEventBytes => Math.Min(128L << 20, Available / 8);
 
-    /// <summary>Maximum number of unsent events. Watchers share the encoded events, but each needs a reference of 16 bytes.</summary>
+    /// <summary>Maximum number of unsent events. Watchers share the encoded events, but each needs a place in a list that doubles.</summary>
     public long UnsentEvents => UnsentEventBytes / 16;
 
     /// <summary>
@@ -94,6 +94,9 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
 
     /// <summary>The number of bytes that a connection receives ahead of their processing.</summary>
     public long SocketBufferBytes => Math.Min(1L << 20, Available / 2048);
+
+    /// <summary>The size of the connections' buffers that are kept for reuse.</summary>
+    public long IdleBufferBytes => Math.Min(32L << 20, Cacheable / 48);
 
     private long Available => Math.Max(TotalBytes, FloorBytes) - ProgramBytes;
 
