@@ -193,8 +193,8 @@ internal static partial class LogMessages
 
     [LoggerMessage(
         109, LogLevel.Warning,
-        "The limit {Limit} has refused {Caller}. {State}. {Remedy} The largest holders of memory are: {Largest}. {Omitted} earlier "
-        + "refusals were not logged")]
+        "The limit {Limit} has refused {Caller}. {State}. {Remedy} The largest holders of memory for connections, calls and responses "
+        + "are: {Largest}. {Omitted} earlier refusals were not logged")]
     public static partial void LimitRefused(
         this ILogger logger, string limit, string caller, string state, string remedy, string largest, int omitted);
 
@@ -214,11 +214,10 @@ internal static partial class LogMessages
     [LoggerMessage(
         105, LogLevel.Warning,
         "Slow request: {Method} by {Client} for key '{Key}' took {TotalMs} ms (queued {QueuedMs}, consensus {ConsensusMs}, reading "
-        + "{ReadingMs}), with a response of {ResponseBytes} bytes, and waited {WaitedMs} ms at the limit {Limit}; {Omitted} earlier "
-        + "ones were not logged")]
+        + "{ReadingMs}), with a response of {ResponseBytes} bytes{Wait}; {Omitted} earlier ones were not logged")]
     public static partial void SlowRequest(
         this ILogger logger, string method, string client, string key, long totalMs, long queuedMs, long consensusMs, long readingMs,
-        long responseBytes, long waitedMs, string limit, int omitted);
+        long responseBytes, string wait, int omitted);
 
     [LoggerMessage(
         106, LogLevel.Warning,

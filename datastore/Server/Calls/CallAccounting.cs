@@ -38,7 +38,8 @@ internal sealed class CallAccounting(
         {
             logger.SlowRequest(
                 method.Name, KeyText.Of(client), KeyText.Of(key.Span[..Math.Min(key.Length, LoggedKeyBytesMax)]), Ms(duration), Ms(queued),
-                Ms(consensus), Ms(reading), responseBytes, Ms(limits?.Waited ?? default), limits?.WaitedAt?.Name ?? "-", omitted);
+                Ms(consensus), Ms(reading), responseBytes,
+                limits?.WaitedAt is { } limit ? $", and waited {Ms(limits.Waited)} ms at the limit {limit.Name}" : "", omitted);
         }
 
         static bool Exceeds(TimeSpan time, TimeSpan limit) => limit > TimeSpan.Zero && time > limit;

@@ -20,14 +20,23 @@ internal sealed class WatchAccounting(LoadTable load, CallerAccounts accounts, L
     private readonly Dictionary<long, LoadKey> _open = [];
     private LoadKey _last;
 
-    public Caller Caller => caller;
-
     /// <summary>Returns whether the caller may have another watch, and reports it if not.</summary>
-    public bool AdmitWatch()
+    public bool AdmitWatch(ByteString key)
     {
-        var limit = _holder is null ? null : accounts.CheckWatch(_holder);
-        limit?.Refuse(caller);
-        return limit is null;
+        if (_holder is null || accounts.CheckWatch(_holder) is not { } limit)
+        {
+            return true;
+        }
+
+        Refuse(limit, key);
+        return false;
+    }
+
+    /// <summary>Marks the row of a refused watch at once, because its stream stays open.</summary>
+    public void Refuse(Limit limit, ByteString key)
+    {
+        limit.Refuse(caller);
+        load.Add(LoadKey.Of(caller.Name, "Watch", key), requests: 0, bytes: 0, TimeSpan.Zero, caller.Limits);
     }
 
     public void OnCreateRequest(ByteString key)

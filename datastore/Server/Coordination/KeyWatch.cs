@@ -31,11 +31,12 @@ internal sealed class KeyWatch : IAsyncDisposable
     }
 
     /// <summary>Watches a key or a key range, starting at the given revision.</summary>
-    public ValueTask AddAsync(
-        ByteString key, ByteString rangeEnd, long fromRevision, params WatchCreateRequest.Types.FilterType[] filters) =>
-        _scheduler.CreateWatcherAsync(
-            _stream, new() { Key = key, RangeEnd = rangeEnd, StartRevision = fromRevision, Filters = { filters } },
-            Call.Of(_context).Caller);
+    public async ValueTask AddAsync(
+        ByteString key, ByteString rangeEnd, long fromRevision, params WatchCreateRequest.Types.FilterType[] filters)
+    {
+        var request = new WatchCreateRequest { Key = key, RangeEnd = rangeEnd, StartRevision = fromRevision, Filters = { filters } };
+        (await _scheduler.CreateWatcherAsync(_stream, request))?.Refuse(Call.Of(_context).Caller);
+    }
 
     /// <summary>
     /// Returns the next change, or null if the changes were compacted before they were read. The caller must then read the keys again.
@@ -88,7 +89,7 @@ internal sealed class KeyWatch : IAsyncDisposable
         var response = new WatchResponse();
         foreach (var field in message.Events)
         {
-            response.MergeFrom(field.Span);
+            response.MergeFrom(field);
         }
 
         foreach (var change in response.Events)

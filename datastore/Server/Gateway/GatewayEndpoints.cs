@@ -188,9 +188,12 @@ internal static class GatewayEndpoints
     {
         var response = await call.ResponseAsync(method.OutputType.Parser);
         await responses.EnsureReservedAsync(context, response);
+
+        // The kernel can buffer much of the response, and then hides that a slow client keeps reading. Base64 adds a third.
+        var bytes = response.CalculateSize() * 4L / 3;
         foreach (var (json, isLast) in JsonResponse.FormatInParts(response))
         {
-            await responses.AwaitSendAsync(JsonOutput.WriteAsync(context, json, isLast), context, bytes: 0);
+            await responses.AwaitSendAsync(JsonOutput.WriteAsync(context, json, isLast), context, bytes);
             if (!isLast)
             {
                 // A fast client would otherwise keep this thread until the end.

@@ -47,6 +47,7 @@ internal enum Sharing
 internal sealed class Limit(string name, string protects, long size, LimitUnit unit, Sharing sharing, string outcome, string remedy)
 {
     private long _used;
+    private long _earlierNeed;
     private long _waitedTicks;
     private long _refusals;
 
@@ -76,8 +77,8 @@ internal sealed class Limit(string name, string protects, long size, LimitUnit u
 
     public long Capacity => GetKeptPart is { } getKeptPart ? (long)(Size * getKeptPart()) : Size;
 
-    /// <summary>The present use. For <see cref="Sharing.PerCall"/>, it is the most that a call has needed.</summary>
-    public long Used => GetUsed?.Invoke() ?? Volatile.Read(ref _used);
+    /// <summary>The present use. For <see cref="Sharing.PerCall"/>, it is the most that a call has needed recently.</summary>
+    public long Used => GetUsed?.Invoke() ?? Math.Max(Volatile.Read(ref _used), _earlierNeed);
 
     /// <summary>The sum of all waits that have ended.</summary>
     public TimeSpan Waited => new(Volatile.Read(ref _waitedTicks));
@@ -96,6 +97,13 @@ internal sealed class Limit(string name, string protects, long size, LimitUnit u
         }
 
         return amount <= Capacity;
+    }
+
+    /// <summary>Forgets the needs that <see cref="Allows"/> recorded before the previous call of this method.</summary>
+    public void ForgetOldNeeds()
+    {
+        if (sharing == Sharing.PerCall)
+            _earlierNeed = Interlocked.Exchange(ref _used, 0);
     }
 
     /// <summary>Dispose of the result when the wait has ended.</summary>

@@ -84,7 +84,7 @@ internal sealed class LimitTable(ServerOptions options, DescriptorLimits descrip
 
     public Limit WaitingWriteMemory { get; } = Add(
         rows, "waiting_write_memory", "memory", options.Memory.RequestBytes, Bytes, Sharing.TenantPlaces, Exhausted,
-        "Send fewer large writes at a time, or add memory.");
+        "Send fewer large writes at a time, remove the cause of their wait, or add memory.");
 
     public Limit ExpensiveWrites { get; } = Add(
         rows, "expensive_writes", "latency of other writes", 1, Count, Sharing.UserTurns, Waits,

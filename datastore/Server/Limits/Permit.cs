@@ -26,16 +26,19 @@ internal sealed class Permit(FairLimiter limiter, Caller? caller) : IDisposable
 
     /// <summary>Takes more at the call's turn, and ends the stalled sends that are in its way. Returns false on timeout.</summary>
     /// <param name="isTimeoutPerMove">Whether the timeout starts again whenever the queue moves.</param>
+    /// <param name="waited">How long the call has already waited for this memory in another queue.</param>
     /// <exception cref="OperationCanceledException">The wait was canceled.</exception>
     public async ValueTask<bool> GrowAsync(
-        long amount, TimeSpan timeout, TimeProvider time, CancellationToken cancellation, bool isTimeoutPerMove = false)
+        long amount, TimeSpan timeout, TimeProvider time, CancellationToken cancellation, bool isTimeoutPerMove = false,
+        TimeSpan waited = default)
     {
         return TryGrow(amount) || await limiter.WaitAsync(this, amount, WatchAsync, cancellation);
 
         async Task WatchAsync(Task turn)
         {
-            var (started, releases, interval) = (time.GetTimestamp(), limiter.Releases, StallCheckInterval);
-            while (time.GetElapsedTime(started) < timeout)
+            var (started, releases) = (time.GetTimestamp(), limiter.Releases);
+            var interval = waited < StallCheckInterval ? StallCheckInterval - waited : TimeSpan.Zero;
+            while (waited + time.GetElapsedTime(started) < timeout)
             {
                 await turn.WaitAsync(interval, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (turn.IsCompleted || cancellation.IsCancellationRequested)

@@ -6,14 +6,21 @@ using Raft.Server.Limits;
 namespace Raft.Server.Metrics;
 
 /// <summary>Exports each row of the <see cref="LimitTable"/>.</summary>
-internal sealed class LimitMetrics
+internal sealed class LimitMetrics : IDisposable
 {
-    public LimitMetrics(LimitTable limits)
+    /// <summary>The need of a single call shows for one to two of these periods, so that a scrape sees it.</summary>
+    private static readonly TimeSpan NeedPeriod = TimeSpan.FromMinutes(2);
+
+    private readonly ITimer _forgetting;
+
+    public LimitMetrics(LimitTable limits, TimeProvider time)
     {
+        _forgetting = time.CreateTimer(
+            _ => limits.All.ToList().ForEach(static limit => limit.ForgetOldNeeds()), state: null, NeedPeriod, NeedPeriod);
         string[] labels = ["limit"];
         All.ObserveGauges(
-            "raft_server_limit_used", "Use of a limit, in its unit. For a limit on each call, the most that a call has needed.", labels,
-            Read(static limit => limit.Used));
+            "raft_server_limit_used", "Use of a limit, in its unit. For a limit on each call, the most that a call has needed recently.",
+            labels, Read(static limit => limit.Used));
         All.ObserveGauges("raft_server_limit_capacity", "Capacity of a limit, in its unit.", labels, Read(static limit => limit.Capacity));
         All.ObserveCounters(
             "raft_server_limit_wait_seconds_total", "Time that calls have waited at a limit.", labels,
@@ -27,4 +34,6 @@ internal sealed class LimitMetrics
     }
 
     public MetricSet All { get; } = new();
+
+    public void Dispose() => _forgetting.Dispose();
 }

@@ -12,7 +12,7 @@ namespace Raft.Server.Watching;
 /// </summary>
 /// <param name="Head">All fields except the events.</param>
 /// <param name="Events">The <c>WatchResponse.events</c> fields, each encoded with its tag.</param>
-internal sealed record WatchFrame(WatchResponse Head, IReadOnlyList<ReadOnlyMemory<byte>> Events) : ISizedMessage
+internal sealed record WatchFrame(WatchResponse Head, IReadOnlyList<byte[]> Events) : ISizedMessage
 {
     public static Marshaller<WatchFrame> Marshaller { get; } = new(
         static (frame, context) => frame.Write(context),
@@ -34,7 +34,7 @@ internal sealed record WatchFrame(WatchResponse Head, IReadOnlyList<ReadOnlyMemo
     {
         for (var i = Events.Count - 1; i >= 0; i--)
         {
-            Events[i].Span.CopyTo(target[^Events[i].Length..]);
+            Events[i].CopyTo(target[^Events[i].Length..]);
             target = target[..^Events[i].Length];
         }
 

@@ -103,7 +103,11 @@ internal sealed class WatchSession : IAsyncDisposable
                     break;
                 case WatchRequest.RequestUnionOneofCase.CreateRequest:
                     _accounting.OnCreateRequest(request.CreateRequest.Key);
-                    await _scheduler.CreateWatcherAsync(_stream, request.CreateRequest, _accounting.Caller);
+                    if (await _scheduler.CreateWatcherAsync(_stream, request.CreateRequest) is { } limit)
+                    {
+                        _accounting.Refuse(limit, request.CreateRequest.Key);
+                    }
+
                     if (request.CreateRequest.ProgressNotify)
                     {
                         StartProgressNotifications();

@@ -95,7 +95,7 @@ internal sealed class WatchWriter(
         var free = BufferBytes;
         foreach (var field in frame.Events)
         {
-            var rest = field;
+            var rest = field.AsMemory();
             while (rest.Length > free)
             {
                 _body.Write(rest.Span[..free]);

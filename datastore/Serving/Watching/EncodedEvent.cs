@@ -26,7 +26,7 @@ internal sealed class EncodedEvent(StoreEvent source, StoreView? view)
     public long Revision => source.Revision;
 
     /// <summary>Returns the encoded field, including its tag.</summary>
-    public ReadOnlyMemory<byte> GetField(bool withPrevious) => withPrevious && !source.Previous.IsEmpty
+    public byte[] GetField(bool withPrevious) => withPrevious && !source.Previous.IsEmpty
         ? _withPrevious ??= Encode((view is null ? source.Previous : LargeValues.Complete(view.Reader, source.Previous)).Span)
         : _withoutPrevious ??= Encode(previous: default);
 

@@ -10,7 +10,7 @@ public sealed class WatchMessage
     /// </summary>
     public const long NoWatch = -1;
 
-    private readonly List<ReadOnlyMemory<byte>> _events = [];
+    private readonly List<byte[]> _events = [];
 
     /// <summary>The ID of the watcher, or <see cref="NoWatch"/>.</summary>
     public required long WatchId { get; init; }
@@ -36,7 +36,7 @@ public sealed class WatchMessage
     public bool MayFragment { get; init; }
 
     /// <summary>The events, each encoded as a <c>WatchResponse.events</c> field including its tag.</summary>
-    public IReadOnlyList<ReadOnlyMemory<byte>> Events => _events;
+    public IReadOnlyList<byte[]> Events => _events;
 
     /// <summary>The size of the events, in bytes.</summary>
     public int EventBytes { get; private set; }
@@ -52,7 +52,7 @@ public sealed class WatchMessage
 
     internal void Close() => IsClosed = true;
 
-    internal void Add(ReadOnlyMemory<byte> encodedEvent, long revision)
+    internal void Add(byte[] encodedEvent, long revision)
     {
         _events.Add(encodedEvent);
         EventBytes += encodedEvent.Length;

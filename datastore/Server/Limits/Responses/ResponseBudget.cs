@@ -118,11 +118,12 @@ internal sealed class ResponseBudget(LimitTable limits, TimeProvider time)
     }
 
     /// <summary>Reserves memory for a single stream message. The caller disposes the permit when the message has been sent.</summary>
+    /// <inheritdoc cref="Permit.GrowAsync" path="/param[@name='waited']"/>
     /// <exception cref="RpcException">RESOURCE_EXHAUSTED: there is not enough memory.</exception>
-    public async ValueTask<Permit> ReserveMessageAsync(HttpContext context, long bytes, TimeSpan timeout)
+    public async ValueTask<Permit> ReserveMessageAsync(HttpContext context, long bytes, TimeSpan timeout, TimeSpan waited = default)
     {
         var permit = _large.CreatePermit(Call.Of(context).Caller);
-        return await permit.GrowAsync(bytes * GetCopies(context), timeout, time, context.RequestAborted)
+        return await permit.GrowAsync(bytes * GetCopies(context), timeout, time, context.RequestAborted, waited: waited)
             ? permit
             : throw permit.Limit.Refuse(permit.Caller!, LimitErrors.NoMemoryForResponse);
     }

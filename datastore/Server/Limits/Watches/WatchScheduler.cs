@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Diagnostics.CodeAnalysis;
-using Raft.Server.Limits.Reads;
 using Raft.Protocol.Etcd;
+using Raft.Server.Calls;
+using Raft.Server.Limits.Reads;
 using Raft.Server.Limits.Responses;
 using Raft.Serving.Watching;
 
@@ -43,18 +44,19 @@ internal sealed class WatchScheduler(LimitTable limits, ResponseBudget responses
         }
     }
 
-    /// <summary>Creates a watcher, and reports the limit if the hub refuses it.</summary>
-    public ValueTask CreateWatcherAsync(WatchChannel stream, WatchCreateRequest request, Caller caller) => CallHubAsync(() =>
+    /// <summary>Creates a watcher. Returns the limit that has refused it, if any.</summary>
+    public async ValueTask<Limit?> CreateWatcherAsync(WatchChannel stream, WatchCreateRequest request)
     {
-        var limit = stream.Create(request) switch
+        var exceeded = WatcherLimit.None;
+        await CallHubAsync(() => exceeded = stream.Create(request));
+        return exceeded switch
         {
             WatcherLimit.Watchers => limits.Watches,
             WatcherLimit.WatchedBytes => limits.WatchedKeys,
             WatcherLimit.ChannelWatchers => limits.WatchesPerStream,
             _ => null,
         };
-        limit?.Refuse(caller);
-    });
+    }
 
     /// <summary>Lets other work run before a stream processes more events.</summary>
     /// <exception cref="OperationCanceledException">The call was canceled.</exception>
@@ -95,12 +97,16 @@ internal sealed class WatchScheduler(LimitTable limits, ResponseBudget responses
     public async ValueTask<Permit> ReserveAsync(HttpContext context, long bytes)
     {
         var started = time.GetTimestamp();
-        await _reserving.WaitAsync(context.RequestAborted);
+        if (!await _reserving.WaitAsync(TimeSpan.Zero, context.RequestAborted))
+        {
+            using var waiting = limits.LargeResponses.BeginWait(Call.Of(context).Caller);
+            await _reserving.WaitAsync(context.RequestAborted);
+        }
+
         try
         {
             await Task.Yield();
-            var remaining = MemoryTimeout - time.GetElapsedTime(started);
-            return await responses.ReserveMessageAsync(context, bytes, remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero);
+            return await responses.ReserveMessageAsync(context, bytes, MemoryTimeout, waited: time.GetElapsedTime(started));
         }
         finally
         {

@@ -47,7 +47,7 @@ internal sealed class ListChecker(ReferenceStore history, RangeRequest range, lo
     /// <summary>Called for a message with events, or for a progress notification.</summary>
     public void OnEvents(WatchMessage message)
     {
-        foreach (var change in message.Events.SelectMany(static field => WatchResponse.Parser.ParseFrom(field.Span).Events))
+        foreach (var change in message.Events.SelectMany(static field => WatchResponse.Parser.ParseFrom(field).Events))
         {
             if (change.Type == Event.Types.EventType.Put)
                 _cache[change.Kv.Key] = change.Kv;

@@ -303,9 +303,9 @@ public sealed class LimitsTests
     }
 
     [Theory]
-    [InlineData("--max-watchers-per-stream=10")]
-    [InlineData("--max-watchers=11")] // the last one is left for another connection
-    public async Task Cancels_watchers_beyond_the_limit(string flag)
+    [InlineData("--max-watchers-per-stream=10", "watches_per_stream")]
+    [InlineData("--max-watchers=11", "watches")] // the last one is left for another connection
+    public async Task Cancels_watchers_beyond_the_limit(string flag, string limit)
     {
         await using var cluster = await LocalCluster.StartAsync(1, flag);
         using var stream = new Watch.WatchClient(cluster.GetChannel(cluster.Members[0])).Watch(cancellationToken: Stop);
@@ -318,6 +318,10 @@ public sealed class LimitsTests
         Assert.Equal(
             (-1, true, true, "etcdserver: too many requests"),
             (rejected.WatchId, rejected.Created, rejected.Canceled, rejected.CancelReason));
+
+        await Until.TrueAsync("top marks the refusal while the stream is open", async () =>
+            (await new Protocol.V1.Tenants.TenantsClient(cluster.GetChannel(cluster.Members[0])).LoadAsync(new(), cancellationToken: Stop))
+            .Rows.Any(row => row.RefusedBy == limit));
 
         // The stream and its other watchers keep working.
         await stream.RequestStream.WriteAsync(new() { CancelRequest = new() { WatchId = 3 } }, Stop);

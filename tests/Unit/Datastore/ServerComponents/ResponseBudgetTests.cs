@@ -190,6 +190,33 @@ public sealed class ResponseBudgetTests
         Assert.False(paused.RequestAborted.IsCancellationRequested);
     }
 
+    /// <summary>Streams reserve one at a time. If each had to wait again before it ends a paused reader, the last would time out.</summary>
+    [Fact]
+    public async Task A_stream_that_has_queued_ends_a_paused_reader_without_a_further_wait()
+    {
+        var paused = new FakeCall(client: 1);
+        await _budget.ReserveForReadAsync(paused.Context, 7 * PartBytes);
+        Stall(paused);
+
+        await _budget.ReserveMessageAsync(new FakeCall(client: 2).Context, 4 * PartBytes, TimeSpan.MaxValue, Permit.StallCheckInterval)
+            .AsTask().WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+
+        Assert.True(paused.RequestAborted.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void The_metrics_forget_the_need_of_a_single_call_after_some_minutes()
+    {
+        using var metrics = new Server.Metrics.LimitMetrics(_limits, _time);
+        _limits.ResponseSize.Allows(1_000);
+        _time.Advance(TimeSpan.FromMinutes(2));
+        _limits.ResponseSize.Allows(10);
+        Assert.Equal(1_000, _limits.ResponseSize.Used);
+
+        _time.Advance(TimeSpan.FromMinutes(2));
+        Assert.Equal(10, _limits.ResponseSize.Used);
+    }
+
     [Fact]
     public async Task Of_several_paused_readers_only_as_many_are_ended_as_the_waiter_needs()
     {

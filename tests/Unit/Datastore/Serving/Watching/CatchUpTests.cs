@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Runtime.InteropServices;
 using Raft.KeyValue.Layout;
 using Raft.Protocol.Etcd;
 using Raft.Serving.Watching;
@@ -50,8 +49,7 @@ public sealed class CatchUpTests
         var withPrevious = fixture.Open(new() { Key = Bytes("a"), StartRevision = 2, PrevKv = true });
         var clients = new[] { fixture.Open("a", 2), fixture.Open("a", 3), withPrevious };
         fixture.CatchUp(clients);
-        var fields = clients
-            .Select(client => MemoryMarshal.TryGetArray(client.Messages[^1].Events[^1], out var bytes) ? bytes.Array : null).ToList();
+        var fields = clients.Select(client => client.Messages[^1].Events[^1]).ToList();
         Assert.Same(fields[0], fields[1]);
         Assert.NotSame(fields[0], fields[2]);
     }
