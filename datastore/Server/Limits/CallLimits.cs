@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Microsoft.AspNetCore.Connections.Features;
+
 namespace Raft.Server.Limits;
 
 /// <summary>What one call holds of the limits, and which of them it has met. A small call that never waits has no such object.</summary>
@@ -64,8 +66,16 @@ internal sealed class CallLimits
 
             // An abort can complete another send on this thread.
             foreach (var send in _sends.ToList().Where(_sends.Contains))
-                send.Context.Abort();
+                Reset(send.Context);
             return true;
+        }
+
+        // The graceful close of an HTTP/1 connection would hold the memory for two more seconds, and each waiter would pay those.
+        static void Reset(HttpContext context)
+        {
+            var connection = HttpProtocol.IsHttp2(context.Request.Protocol) ? null : context.Features.Get<IConnectionLifetimeFeature>();
+            context.Abort();
+            connection?.Abort();
         }
     }
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
@@ -114,6 +116,37 @@ public sealed class LimitsTests
             using var txn = await http.PostAsync(new Uri("/v3/kv/txn", UriKind.Relative), twice, Stop);
             return txn.IsSuccessStatusCode && (await Scrape.ReadAsync(member.ClientUrl))["etcd_debugging_mvcc_watcher_total"] == 0;
         });
+    }
+
+    /// <summary>A stream fails after a minute without memory, so the stalled ones ahead of it must go faster than one per second.</summary>
+    [Fact]
+    public async Task A_JSON_watcher_gets_its_events_behind_a_crowd_of_stalled_ones()
+    {
+        const string Create = """{"create_request":{"key":"YQ=="}}""";
+        await using var cluster = await LocalCluster.StartAsync(1, "--memory-limit=1GiB");
+        var (member, stalled) = (cluster.Members[0], new List<Socket>());
+        for (var count = 0; count < 200; count++)
+        {
+            stalled.Add(new(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 16_384 });
+            stalled[^1].SetRawSocketOption(6, 2, BitConverter.GetBytes(1_400)); // small segments keep the server's socket buffer small
+            await stalled[^1].ConnectAsync(IPEndPoint.Parse(new Uri(member.ClientUrl).Authority), Stop);
+            await stalled[^1].SendAsync(Bytes($"POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: 33\r\n\r\n{Create}").Memory, Stop);
+            await stalled[^1].ReceiveAsync(new byte[4_000], Stop);
+        }
+
+        using var http = new HttpClient { BaseAddress = new(member.ClientUrl) };
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/v3/watch") { Content = new StringContent(Create) };
+        using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Stop);
+        using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(Stop));
+        await lines.ReadLineAsync(Stop);
+        for (var count = 0; count < 4; count++)
+        {
+            var put = new PutRequest { Key = Bytes("a"), Value = ByteString.CopyFrom(new byte[100_000]) };
+            await new KV.KVClient(cluster.GetChannel(member)).PutAsync(put, cancellationToken: Stop);
+            Assert.Contains("\"events\"", await lines.ReadLineAsync(Stop), StringComparison.Ordinal);
+        }
+
+        stalled.ForEach(static socket => socket.Dispose());
     }
 
     [Fact]
