@@ -30,7 +30,7 @@ public sealed class TenantTests
         Assert.Equal(new Status(StatusCode.ResourceExhausted, "etcdserver: mvcc: database space exceeded"), error.Status);
         Assert.Matches("/a/pods/ +1 +9 B", await RunAsync(cluster, "usage", "/a/"));
         Assert.Contains("\"keys\": \"1\"", await RunAsync(cluster, "usage", "-w", "json"), StringComparison.Ordinal);
-        Assert.Matches(@"(?m)^127.0.0.1 +Watch +/a/pods/ .* 3$", await RunAsync(cluster, "top"));
+        Assert.Matches(@"(?m)^127.0.0.1 +Watch +/a/pods/ .* 3 +-$", await RunAsync(cluster, "top"));
         watches.ForEach(watch => watch.Dispose());
         await Until.TrueAsync("the watches have ended", async () =>
             (await RunAsync(cluster, "top", "--by", "client")).Split("\n\n")[0][^1] == '0');
