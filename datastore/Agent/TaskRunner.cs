@@ -50,7 +50,7 @@ internal sealed class TaskRunner(ILogger logger)
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
             logger.LogInformation("Stopped {Task} on request", name);
-            return task is ArchiveTask or MirrorTask or FollowTask
+            return task is ArchiveTask or MirrorTask or FollowTask or OldSourceTask
                 ? new()
                 : Fail(new(AgentFailureReason.Interrupted, "The agent was stopped before it completed its task."));
         }
@@ -129,6 +129,10 @@ internal sealed class TaskRunner(ILogger logger)
 
             case SuccessorTask successor:
                 return new() { IsReplaced = await SuccessorCheck.RunAsync(successor, cancellationToken) };
+
+            case OldSourceTask oldSource:
+                await OldSourceWatch.RunAsync(oldSource, Report, Time, logger, cancellationToken);
+                return new();
 
             case FollowTask follow:
                 await SourceFollower.RunUntilStoppedAsync(follow, Time, logger, cancellationToken);

@@ -15,6 +15,9 @@ public sealed record AgentStatus : AgentMessage
     public MirrorProgress? Mirror { get; init; }
 
     public RollbackReport? Rollback { get; init; }
+
+    /// <summary>Set by <see cref="OldSourceTask"/>.</summary>
+    public bool? IsOldSourceWritable { get; init; }
 }
 
 public enum ArchiverState

@@ -19,6 +19,7 @@ namespace Raft.AgentApi;
 [JsonDerivedType(typeof(ImportTask), "import")]
 [JsonDerivedType(typeof(FollowTask), "follow")]
 [JsonDerivedType(typeof(SuccessorTask), "successor")]
+[JsonDerivedType(typeof(OldSourceTask), "old-source")]
 public abstract record AgentTask : AgentMessage
 {
     /// <summary>The file that receives the <see cref="AgentResult"/>.</summary>

@@ -10,6 +10,9 @@ namespace Raft.AgentApi;
 /// <param name="Standby">Client ports of the standby.</param>
 public sealed record FollowTask(MemberAccess Source, MemberAccess Standby) : AgentTask
 {
+    /// <summary>The beginning of the problem that the agent reports before its certificate expires.</summary>
+    public const string ExpiryWarning = "the agent's certificate for the source expires at ";
+
     /// <inheritdoc cref="MirrorTask.SourceUserDirectory"/>
     public string? SourceUserDirectory { get; init; }
 }
@@ -31,3 +34,7 @@ public sealed record ImportTask(FollowTask Follow, MemberAccess Member, ulong Cl
 /// </summary>
 /// <param name="ClusterId">ID of the promoted cluster.</param>
 public sealed record SuccessorTask(FollowTask Follow, ulong ClusterId) : AgentTask;
+
+/// <summary>Watches the endpoints of the source after a forced promotion, and sets <see cref="AgentStatus.IsOldSourceWritable"/>.</summary>
+/// <param name="ClusterId">The promoted cluster. The endpoints may lead to it by now.</param>
+public sealed record OldSourceTask(FollowTask Follow, ulong ClusterId) : AgentTask;

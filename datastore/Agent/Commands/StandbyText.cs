@@ -54,6 +54,7 @@ internal static class StandbyText
         "The source has responded within the last 10 s, so both clusters could accept writes. Nothing was changed. "
         + (status.State.Stall is { } stall ? $"The standby is stalled: {stall}. "
             : status.State.IsPromoting ? $"{Describe(status)} "
+            : FindProblem(status) is { } problem ? $"The agent reports: {problem}. Then promote without --force. "
             : "Promote without --force. ")
         + "To force it all the same, stop the source, and wait 10 s. If the cluster that responds is the wrong one, stop 'raft-agent "
         + "follow' instead. If another standby has frozen the source, and is lost for good, release the source, and promote without "

@@ -26,6 +26,7 @@ internal sealed class Findings(TimeProvider time, ILogger logger)
     /// <summary>The report names the most severe problem.</summary>
     private enum Severity
     {
+        Warning,
         Failure,
         Obstacle,
         Stall,
@@ -75,6 +76,15 @@ internal sealed class Findings(TimeProvider time, ILogger logger)
             NoteSuccess(FreezeActivity);
     }
 
+    /// <summary>Reports a future problem, or with null, that it has been resolved.</summary>
+    public void NoteWarning(string activity, string? warning)
+    {
+        if (warning is null)
+            Forget(activity);
+        else
+            Note(activity, (warning, Severity.Warning));
+    }
+
     public void NoteSuccess(string activity)
     {
         if (Forget(activity))
@@ -98,9 +108,7 @@ internal sealed class Findings(TimeProvider time, ILogger logger)
         };
         lock (_lock)
         {
-            if (_problems.GetValueOrDefault(activity).Text != problem.Text)
-                logger.LogWarning("{Problem}", problem.Text);
-            _problems[activity] = problem;
+            Note(activity, problem);
             if (error is StallException { IsDivergence: true })
                 _next.Divergence = problem.Text;
         }
@@ -135,6 +143,16 @@ internal sealed class Findings(TimeProvider time, ILogger logger)
             if (GetLag(status.Header.Revision) is { } lag)
                 change.LagMs = (long)lag.TotalMilliseconds;
             return change;
+        }
+    }
+
+    private void Note(string activity, (string Text, Severity Severity) problem)
+    {
+        lock (_lock)
+        {
+            if (_problems.GetValueOrDefault(activity).Text != problem.Text)
+                logger.LogWarning("{Problem}", problem.Text);
+            _problems[activity] = problem;
         }
     }
 }

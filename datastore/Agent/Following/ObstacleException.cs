@@ -2,5 +2,5 @@
 
 namespace Raft.Agent.Following;
 
-/// <summary>A promotion cannot complete at the moment, but need not be abandoned.</summary>
+/// <summary>The standby cannot proceed at the moment, but a promotion need not be abandoned.</summary>
 internal sealed class ObstacleException(string message) : Exception(message);

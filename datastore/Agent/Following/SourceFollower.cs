@@ -26,6 +26,8 @@ internal sealed class SourceFollower(StandbyLink link, StandbyStatus first, ILog
     /// <summary>The latest status. Only the loop of the promotion waits for it, so the others continue during an outage.</summary>
     private volatile StandbyStatus _status = first;
 
+    private volatile bool _isSourceSilent;
+
     /// <summary>For a Deployment, whose container must not exit.</summary>
     public static async Task RunUntilStoppedAsync(FollowTask task, TimeProvider time, ILogger logger, CancellationToken stop)
     {
@@ -77,6 +79,8 @@ internal sealed class SourceFollower(StandbyLink link, StandbyStatus first, ILog
                 Repeat("report", Second, ReportAsync),
                 Repeat(RevisionCopy.Activity, SampleInterval, (_, ended) => link.Revisions.RunAsync(ended)),
                 Repeat("read the source", SampleInterval, SampleAsync),
+                Repeat("connect to the source", Second, CheckHandshakesAsync),
+                Repeat("read the certificate", Long, WarnOfExpiryAsync),
                 Repeat(ObserveActivity, SampleInterval, steps.ObserveEtcdAsync),
                 Repeat("list the source's members", HalfMinute, steps.LearnMembersAsync),
                 Repeat("compare the keys", Second, WhileWatching(comparison.RunAsync)),
@@ -178,15 +182,37 @@ internal sealed class SourceFollower(StandbyLink link, StandbyStatus first, ILog
         {
             state = await link.Source.ReadAsync(stop);
         }
-        catch (RpcException error) when (error.IsDenied())
+        catch (Exception error)
         {
-            _findings.NoteContact();
+            _isSourceSilent = !(error is RpcException failure && failure.IsDenied());
+            if (!_isSourceSilent)
+                _findings.NoteContact();
             throw;
         }
+
+        _isSourceSilent = false;
 
         // Even a cluster that the standby cannot follow may be the one that the clients use.
         _findings.NoteContact();
         _findings.NoteSource(state.Require(status), currentAt: link.Revisions.IsWatching ? askedAt : null);
+    }
+
+    /// <summary>A source that refuses the connection is running, and may accept the writes of others.</summary>
+    private async Task CheckHandshakesAsync(StandbyStatus _, CancellationToken stop)
+    {
+        var members = _isSourceSilent ? link.Source.Members.Members.Concat(link.Source.Members.Substitutes) : [];
+        var refusals = await Task.WhenAll(members.Select(member => SourceHandshake.FindRefusalAsync(member, stop)));
+        if (Array.Find(refusals, static one => one is not null) is { } refusal)
+        {
+            _findings.NoteContact();
+            throw new ObstacleException(refusal);
+        }
+    }
+
+    private Task WarnOfExpiryAsync(StandbyStatus _, CancellationToken __)
+    {
+        _findings.NoteWarning("renew the certificate", SourceHandshake.WarnOfExpiry(link.Source.Members.Members[0], link.Time.GetUtcNow()));
+        return Task.CompletedTask;
     }
 
     /// <summary>Keeps the same history as the source, so that the standby needs as much space, and serves the same watchers.</summary>
