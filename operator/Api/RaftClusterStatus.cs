@@ -306,6 +306,15 @@ public static class ConditionTypes
     /// <summary>The peer port accepts the certificates of clients. Absent until this first happens.</summary>
     public const string PeerPortExposed = "PeerPortExposed";
 
+    /// <summary>Data is damaged, and only a user may choose the repair. Absent until this first happens.</summary>
+    public const string RepairBlocked = "RepairBlocked";
+
+    /// <summary>A promoted standby and its source both accept writes. Absent until this first happens.</summary>
+    public const string SecondWriter = "SecondWriter";
+
+    /// <summary>The certificate of a standby for its source expires soon. Absent until this first happens.</summary>
+    public const string CertificateExpiring = "CertificateExpiring";
+
     /// <summary>A field of the spec has no effect in the present state. Absent until this first happens.</summary>
     public const string FieldIgnored = "FieldIgnored";
 

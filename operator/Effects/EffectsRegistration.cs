@@ -37,6 +37,7 @@ internal static class EffectsRegistration
         .AddSingleton<MemberObserver>()
         .AddSingleton<VolumeLossReader>()
         .AddSingleton<RecoveryObserver>()
+        .AddSingleton<SuccessionReader>()
         .AddSingleton<IClusterObserver, ClusterObserver>()
         .AddSingleton<IdentityRecorder>()
         .AddSingleton<IStatusWriter, StatusWriter>()

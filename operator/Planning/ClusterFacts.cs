@@ -88,8 +88,12 @@ internal class ClusterFacts
 
     public int HealthyVoters => Slots.Count(slot => slot is { IsVoter: true, Healthy: true });
 
-    public bool HasQuorum =>
-        MembersKnown && Leader is not null && Slots.Count(slot => slot is { IsVoter: true, Working: true }) >= Quorum.Size(VoterCount);
+    /// <summary>Whether a majority votes, and the client Service has at least one of them.</summary>
+    public bool HasQuorum => MembersKnown && Leader is not null
+        && Slots.Count(slot => slot.Votes) >= Quorum.Size(VoterCount) && Slots.Any(slot => slot is { Votes: true, IsReady: true });
+
+    /// <summary>Whether the leader has all data, so that a new member can copy it.</summary>
+    public bool HasIntactLeader => Leader is { HasDamagedStore: false, IsCorrupt: false };
 
     /// <summary>The StatefulSet's desired replica count.</summary>
     public int StatefulSetReplicas => Observation.StatefulSetReplicas;
@@ -113,9 +117,14 @@ internal class ClusterFacts
         slot is { Volume: { Terminating: true, MemberId: not null } volume, Pod: { Terminating: false, Node: not null } }
         && (volume.ClusterId == ClusterId || (!Bootstrapped && volume.ClusterUid == Desired.Uid)) && !HasStaleVolume(slot);
 
-    /// <summary>Whether the cluster has a quorum and would keep it if this voter were removed.</summary>
-    public bool CanRemove(MemberSlot voter) =>
-        HasQuorum && VoterCount > 1 && HealthyVotersWithout(voter) >= Quorum.Size(VoterCount - 1);
+    /// <summary>Whether the cluster has a quorum and an intact leader, and would keep its quorum if this voter were removed.</summary>
+    /// <remarks>A broken voter may also leave the quorum to damaged ones. Otherwise, two of them would wait for each other.</remarks>
+    public bool CanRemove(MemberSlot voter)
+    {
+        var damagedVoters = Slots.Count(slot => slot.Ordinal != voter.Ordinal && slot.Votes && (slot.HasDamagedStore || slot.IsCorrupt));
+        var remaining = HealthyVotersWithout(voter) + (voter.Healthy ? 0 : damagedVoters);
+        return HasQuorum && HasIntactLeader && VoterCount > 1 && remaining >= Quorum.Size(VoterCount - 1);
+    }
 
     /// <summary>Whether the cluster has a quorum and would keep it while this voter restarts.</summary>
     public bool CanRestart(MemberSlot voter) => HasQuorum && HealthyVotersWithout(voter) >= Quorum.Size(VoterCount);

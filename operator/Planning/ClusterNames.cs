@@ -36,6 +36,8 @@ internal sealed record ClusterNames(string Cluster, string Namespace)
 
     public string FollowDeployment => $"{Cluster}-follow";
 
+    public string FreezeRecord => $"{Cluster}-freeze-record";
+
     /// <summary>Returns the name of a pod, which is also the name of its member.</summary>
     public string Pod(int ordinal) => string.Create(CultureInfo.InvariantCulture, $"{Cluster}-{ordinal}");
 
@@ -63,6 +65,19 @@ internal sealed record ClusterNames(string Cluster, string Namespace)
         return dot > 0 && uri.Host[(dot + 1)..].StartsWith($"{PeerService}.{Namespace}.", StringComparison.Ordinal)
             ? PodOrdinal(uri.Host[..dot])
             : null;
+    }
+
+    /// <summary>Returns the name of the RaftCluster in this namespace whose Service or pod a URL names, or null.</summary>
+    public string? FindCluster(string url)
+    {
+        var labels = Uri.TryCreate(url, UriKind.Absolute, out var uri) ? uri.Host.TrimEnd('.').Split('.') : [];
+        return OfService(labels, "-client") ?? (labels.Length > 1 ? OfService(labels[1..], "-peers") : null);
+
+        string? OfService(string[] host, string suffix) =>
+            host is [var service, .. var domain] && service.EndsWith(suffix, StringComparison.Ordinal)
+            && (domain is [] || (domain[0] == Namespace && domain is [_] or [_, "svc", ..]))
+                ? service[..^suffix.Length]
+                : null;
     }
 
     private static int? Ordinal(string name, string prefix) =>

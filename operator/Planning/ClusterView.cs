@@ -5,6 +5,7 @@ using Raft.Operator.Api;
 using Raft.Operator.Planning.Agents;
 using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Recovery;
 
 namespace Raft.Operator.Planning;
 
@@ -70,6 +71,10 @@ internal sealed class ClusterView : ClusterFacts
     public bool NeedsFollowAgent => Desired.Cluster.Spec.Bootstrap?.Follow is not null && !RestsAgent
         && (StandbyStatus.IsStandby() || (!Bootstrapped && ClusterId is not null)
             || (Leader is null && Status.Standby is null && OwnFollowAgent is not null));
+
+    /// <summary>After a forced promotion, an agent watches whether the source returns. It never changes the source.</summary>
+    public bool WatchesOldSource => StandbyStatus?.Phase == StandbyPhases.Promoted && !RestsAgent
+        && Desired.Cluster.Spec.Bootstrap?.Follow is not null && SuccessionRule.FindSource(this) is { WasForced: true };
 
     /// <summary>Whether the source may be frozen, or is about to be. Only the agent ends a promotion, and releases the source.</summary>
     public bool IsPromotionOpen => StandbyStatus.IsPromoting() || StandbyStatus.IsReleasePending();

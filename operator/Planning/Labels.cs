@@ -67,6 +67,12 @@ internal static class Labels
     /// <summary>PVC annotation: a <see cref="Observation.StandbyRecord"/>.</summary>
     public const string Standby = "raft.io/standby";
 
+    /// <summary>PVC annotation: a <see cref="Observation.SourceRecord"/>.</summary>
+    public const string Source = "raft.io/source";
+
+    /// <summary>RaftCluster annotation: set by a user to a time. Promotions and freezes up to then no longer block this cluster.</summary>
+    public const string ApproveStart = "raft.io/approve-start";
+
     /// <summary>PVC annotation: indicates that the persistent volume will be retained when the PVC is deleted.</summary>
     public const string Retained = "raft.io/retained";
 

@@ -45,7 +45,18 @@ internal sealed record MemberSlot
     /// <summary>
     /// Whether the pod runs the member that the member list assigns to this slot, and that member follows the current leader.
     /// </summary>
-    public bool Serving { get; init; }
+    public bool FollowsLeader { get; init; }
+
+    /// <summary>Whether a CORRUPT alarm applies to the member. An alarm without a member ID applies to all members.</summary>
+    public bool IsCorrupt { get; init; }
+
+    public bool Serving => FollowsLeader && !IsCorrupt;
+
+    /// <summary>Whether the member counts for the quorum. It need not be ready for that.</summary>
+    public bool Votes => IsVoter && (Working || (FollowsLeader && Pod is { Terminating: false } && Ailment?.StopsLog != true));
+
+    /// <summary>Whether the member is running with a damaged store. It would not start again after a restart.</summary>
+    public bool HasDamagedStore => Ailment?.IsDamage == true;
 
     public bool CaughtUp { get; init; }
 
@@ -60,7 +71,7 @@ internal sealed record MemberSlot
     /// <summary>The ailment that the member reports, or else the leader.</summary>
     public AilmentReport? Ailment { get; init; }
 
-    /// <summary>Whether the member takes part in the quorum and can serve clients. It may still be sick, for example slow.</summary>
+    /// <summary>Whether the member can serve clients. It may still be sick, for example slow.</summary>
     public bool Working => Serving && IsReady && Pod is { Terminating: false };
 
     /// <summary>Whether the pod is ready, or stays out of the client Service only because its member is joining or leaving.</summary>

@@ -43,6 +43,7 @@ internal static class Planner
             new("upgrade approval", FullRestartRule.AwaitApproval),
             new("ownership", OwnershipRule.Decide),
             new("hibernation", HibernationRule.Park),
+            new("replaced", SuccessionRule.Block),
         ]),
         new("objects", Barrier: Dependencies.LacksStatefulSet,
         [
@@ -72,6 +73,7 @@ internal static class Planner
         new("first member", Barrier: static view => Dependencies.Blocks(view, Work.Bootstrap),
         [
             new("stuck pod", StuckPodRule.ReplaceOutdatedPod, Phases.Updating, Dependencies.CanReplacePods),
+            new("volume metadata", SuccessionRule.Record),
             new("volume metadata", StandbyRecordRule.Decide),
             new("existing data", StandbyRecordRule.AwaitConfirmation),
             new("promotion", StandbyRule.Promote),
@@ -102,8 +104,9 @@ internal static class Planner
             new("damaged member", DamagedMemberRule.Decide, Phases.Healing, Dependencies.HasNoLearner),
             new("uninitialized voter", LostVolumeRule.RemoveUninitializedVoter, Phases.Healing, Dependencies.HasNoLearner),
             new("stale volume", LostVolumeRule.DeleteStaleVolume, Phases.Healing),
-            new("scale in", ScaleInRule.Decide, Phases.Scaling, Dependencies.HasNoLearner),
+            new("scale in", ScaleInRule.Decide, Phases.Scaling, Dependencies.CanScaleIn),
             new("scale out", ScaleOutRule.Decide, Phases.Scaling, Dependencies.CanAddMembers),
+            new("damaged member", DamagedMemberRule.Wait, Phases.Healing, Dependencies.HasNoLearner),
             new("upgrade", UpgradeRule.Decide, Phases.Updating, Dependencies.HasNoLearner),
             new("volume move", VolumeMoveRule.Decide, Phases.Moving, Dependencies.CanRestartMembers),
         ]),

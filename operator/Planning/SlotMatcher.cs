@@ -97,25 +97,24 @@ internal static class SlotMatcher
     private static MemberSlot CompareWithLeader(MemberSlot slot, Leader leader, ClusterId? clusterId)
     {
         var status = StatusOf(slot, clusterId);
-        var serving = status is not null && status.Leader == leader.Id && !IsCorrupt(status, slot.Member!.Id);
         var id = slot.Member?.Id ?? MemberId.None;
+        var follows = status?.Leader == leader.Id;
+        var isCorrupt = status?.CorruptMembers.Any(corrupt => corrupt is null || corrupt == id) == true;
+        var serving = follows && !isCorrupt;
         var ailment = leader.Report.Ailments.GetValueOrDefault(id);
         var entries = serving ? leader.Report.AppliedIndex - Math.Min(status!.AppliedIndex, leader.Report.AppliedIndex) : 0;
         long? bytes = leader.Report.UnsentSnapshotBytes.TryGetValue(id, out var unsent) ? unsent : null;
         return slot with
         {
             IsLeader = slot.Member?.Id == leader.Id,
-            Serving = serving,
+            FollowsLeader = follows,
+            IsCorrupt = isCorrupt,
             Ailment = ailment is { IsTooSlow: true } ? ailment : slot.Ailment ?? ailment,
             CaughtUp = serving && entries <= MemberSlot.LagMax && bytes is null,
             RemainingEntries = (long)entries,
             RemainingBytes = bytes,
         };
     }
-
-    /// <summary>Whether a CORRUPT alarm applies to the member. An alarm without a member ID is assumed to apply to all members.</summary>
-    private static bool IsCorrupt(MemberReport status, MemberId member) =>
-        status.CorruptMembers.Any(corrupt => corrupt is null || corrupt == member);
 
     /// <summary>Returns the status of the member, or null if the pod is not running the member that is listed for its slot.</summary>
     private static MemberReport? StatusOf(MemberSlot slot, ClusterId? clusterId) =>

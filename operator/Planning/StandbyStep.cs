@@ -11,6 +11,11 @@ internal abstract record StandbyStep(string Reason) : Step(Reason)
 
     public sealed record DeleteFollowAgent(string Reason, string Uid) : StandbyStep(Reason);
 
+    /// <summary>Creates the <see cref="Observation.FreezeRecord"/>.</summary>
+    public sealed record RecordFreeze(string Reason, V1Secret Record) : StandbyStep(Reason);
+
+    public sealed record ForgetFreeze(string Reason, string Uid) : StandbyStep(Reason);
+
     /// <summary>Passes a user's request to the members, which check it again.</summary>
     public sealed record RequestPromotion(string Reason, PromotionRequest Request, TimeSpan Timeout) : StandbyStep(Reason);
 

@@ -23,6 +23,10 @@ internal sealed class ObjectDeleter(IKubernetesClient kubernetes, Expectations e
             cluster, name, uid, kubernetes.ApiClient.CoreV1.DeleteNamespacedPersistentVolumeClaimAsync(
                 name, cluster.Namespace(), DeleteOptions(uid), cancellationToken: cancellationToken));
 
+    public Task DeleteSecretAsync(RaftCluster cluster, string name, string uid, CancellationToken cancellationToken) =>
+        CompleteDeletionAsync<V1Secret>(cluster, name, uid, kubernetes.ApiClient.CoreV1.DeleteNamespacedSecretAsync(
+            name, cluster.Namespace(), DeleteOptions(uid), cancellationToken: cancellationToken));
+
     /// <summary>Deletes a StatefulSet, but keeps its pods.</summary>
     public Task OrphanStatefulSetAsync(RaftCluster cluster, string name, string uid, CancellationToken cancellationToken) =>
         CompleteDeletionAsync<V1StatefulSet>(cluster, name, uid, kubernetes.ApiClient.AppsV1.DeleteNamespacedStatefulSetAsync(

@@ -23,8 +23,8 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, LiveObjects liv
     /// <summary>Creates an object. The operator becomes the owner of all fields that the object contains.</summary>
     /// <remarks>
     /// Server-side apply cannot require that the object does not exist yet. If another client creates the object after the existence check,
-    /// the API server still rejects conflicting values because the apply is not forced. A ServiceAccount has no fields that could conflict,
-    /// so it is created with a POST request.
+    /// the API server still rejects conflicting values because the apply is not forced. A ServiceAccount and an empty Secret have no fields
+    /// that could conflict, so they are created with a POST request.
     /// </remarks>
     /// <exception cref="StepRejectedException">
     /// An object with this name already exists. It is left unchanged because it may have a different owner.
@@ -37,6 +37,13 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, LiveObjects liv
             {
                 await ExpectAsync(kubernetes.ApiClient.CoreV1.CreateNamespacedServiceAccountAsync(
                     account, account.Namespace(), fieldManager: FieldManager, cancellationToken: cancellationToken)).ConfigureAwait(false);
+                return;
+            }
+
+            if (target is V1Secret secret)
+            {
+                await ExpectAsync(kubernetes.ApiClient.CoreV1.CreateNamespacedSecretAsync(
+                    secret, secret.Namespace(), fieldManager: FieldManager, cancellationToken: cancellationToken)).ConfigureAwait(false);
                 return;
             }
 

@@ -13,7 +13,8 @@ namespace Raft.Operator.Effects.Execution;
 
 /// <summary>Executes a <see cref="StandbyStep"/> after confirming that the live resource still requires it.</summary>
 internal sealed class StandbyExecutor(
-    IKubernetesClient kubernetes, IdentityRecorder recorder, AgentWriter agents, MembershipExecutor membership)
+    IKubernetesClient kubernetes, IdentityRecorder recorder, AgentWriter agents, MembershipExecutor membership, ObjectWriter writer,
+    ObjectDeleter deleter)
 {
     public async Task ExecuteAsync(RaftCluster cluster, StandbyStep step, CancellationToken cancellationToken)
     {
@@ -24,6 +25,8 @@ internal sealed class StandbyExecutor(
             StandbyStep.ApplyFollowAgent agent => agents.ApplyAsync(agent.Deployment, cancellationToken),
             StandbyStep.DeleteFollowAgent agent =>
                 agents.DeleteAsync<V1Deployment>(names.Namespace, names.FollowDeployment, agent.Uid, cancellationToken),
+            StandbyStep.RecordFreeze freeze => writer.CreateAsync(freeze.Record, cancellationToken),
+            StandbyStep.ForgetFreeze freeze => deleter.DeleteSecretAsync(live, names.FreezeRecord, freeze.Uid, cancellationToken),
             StandbyStep.RequestPromotion request => membership.ChangeStandbyAsync(live, ToChange(request), cancellationToken),
             _ => AnnotationPatch.SetAsync(kubernetes, live, Labels.Promote, null, cancellationToken),
         };

@@ -36,6 +36,7 @@ internal sealed class ClusterObserver(
     CanaryHashes hashes,
     MemberObserver memberObserver,
     RecoveryObserver recoveryObserver,
+    SuccessionReader successions,
     MemberClients clients,
     LeaderWatches leaderWatches) : IClusterObserver
 {
@@ -103,6 +104,8 @@ internal sealed class ClusterObserver(
             Objects = await readingObjects.ConfigureAwait(false),
             Secrets = await readingSecrets.ConfigureAwait(false),
             Backups = backups.OfCluster(ObjectKey.Of(cluster)),
+            Promoted = successions.ListPromoted(names),
+            Freeze = successions.FindFreeze(names),
             Features = features,
             FreshIdentity = new FreshIdentity(new ClusterId(CreateId()), new MemberId(CreateId())),
         };

@@ -90,6 +90,13 @@ internal static class MemberProber
             HasAgent = standby.HasAgent,
             Problem = state.Stall ?? (report.Problem is [_, ..] problem ? problem : null),
             IsUnwatched = state.IsUnwatched,
+            Source = state.Phase switch
+            {
+                StandbyState.Types.Phase.None => null,
+                StandbyState.Types.Phase.Promoted =>
+                    new("", new(state.SourceClusterId), DateTimeOffset.FromUnixTimeSeconds(state.PhaseUnixMs / 1000), state.WasForced),
+                _ => new("", new(state.SourceClusterId)),
+            },
             CurrentAt = DateTimeOffset.FromUnixTimeMilliseconds(state.CurrentUnixMs),
         };
     }

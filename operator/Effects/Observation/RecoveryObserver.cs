@@ -30,7 +30,7 @@ internal sealed class RecoveryObserver(
             : await ReadMirrorAsync(cluster, cancellationToken).ConfigureAwait(false);
 
         if (settings.Image is not null)
-            bootstrap = await AddFollowAgentAsync(cluster, bootstrap, cancellationToken).ConfigureAwait(false);
+            bootstrap = await AddFollowAgentAsync(cluster, observation, bootstrap, cancellationToken).ConfigureAwait(false);
 
         // An unknown user cannot read the member list. After a restore, only a second member proves that the user has the root role.
         if (cluster.Status is { Bootstrapped: true } status
@@ -69,14 +69,18 @@ internal sealed class RecoveryObserver(
         };
     }
 
-    private async Task<BootstrapView> AddFollowAgentAsync(RaftCluster cluster, BootstrapView view, CancellationToken cancellationToken)
+    private async Task<BootstrapView> AddFollowAgentAsync(
+        RaftCluster cluster, ClusterObservation observation, BootstrapView view, CancellationToken cancellationToken)
     {
         var name = ClusterNames.Of(cluster).FollowDeployment;
-        var mayStart = cluster.Spec.Bootstrap?.Follow is not null && cluster.Status?.Standby?.Phase != StandbyPhases.Promoted;
+        var wasForced = observation.Volumes.Any(volume => volume.Source?.WasForced == true);
+        var mayStart = cluster.Spec.Bootstrap?.Follow is not null
+            && (wasForced || cluster.Status?.Standby?.Phase != StandbyPhases.Promoted);
         var agent = mayStart
             ? await agents.FindDeploymentAsync(cluster, name, cancellationToken).ConfigureAwait(false)
             : agents.ListDeployments(cluster).FirstOrDefault(deployment => deployment.Name == name);
-        return view with { Image = settings.Image, FollowAgent = agent };
+        var status = wasForced ? await progress.ReadAsync(agent?.PodIp, cancellationToken).ConfigureAwait(false) : null;
+        return view with { Image = settings.Image, FollowAgent = agent, IsOldSourceWritable = status?.IsOldSourceWritable == true };
     }
 
     private async Task<BootstrapView> ReadMirrorAsync(RaftCluster cluster, CancellationToken cancellationToken)

@@ -26,6 +26,9 @@ internal sealed record BootstrapView
     /// <summary>The agent of a standby.</summary>
     public AgentDeploymentView? FollowAgent { get; init; }
 
+    /// <summary>Whether that agent has found a cluster that accepts writes at the endpoints of the former source.</summary>
+    public bool IsOldSourceWritable { get; init; }
+
     /// <summary>The progress of the running Job or mirror, or null if the agent did not respond.</summary>
     public AgentStatus? Progress { get; init; }
 

@@ -44,6 +44,10 @@ internal sealed record ClusterObservation
 
     public ClusterBackups Backups { get; init; } = ClusterBackups.None;
 
+    /// <summary>The other clusters in the namespace that have been promoted.</summary>
+    public ImmutableArray<PromotedCluster> Promoted { get; init; } = [];
+
+    public FreezeRecord? Freeze { get; init; }
 
     /// <summary>All nodes, or none if the operator may not list them.</summary>
     public ImmutableArray<NodeView> Nodes { get; init; } = [];

@@ -25,7 +25,13 @@ internal abstract record MemberProbe
 internal sealed record AilmentReport(string Name, string Description)
 {
     /// <summary>Whether the member cannot catch up. Only the leader knows this.</summary>
-    public bool IsTooSlow => Name == "TooSlow";
+    public bool IsTooSlow => Name == nameof(Consensus.Ailment.TooSlow);
+
+    /// <summary>Whether the member must be replaced. It keeps voting until intact members form a quorum without it.</summary>
+    public bool IsDamage => Name == nameof(Consensus.Ailment.DamagedStore);
+
+    /// <summary>Whether the member acknowledges no entries, although it answers heartbeats.</summary>
+    public bool StopsLog => Name is nameof(Consensus.Ailment.StalledDisk) or nameof(Consensus.Ailment.MissingEntries);
 }
 
 /// <summary>The status that a member reports (etcd's <c>Maintenance.Status</c>).</summary>

@@ -100,8 +100,11 @@ internal static class PodTrouble
     {
         var lines = WithoutAuditLines(log ?? "");
         string[] levels = [" crit: ", " fail: ", "\"Critical\"", "\"Error\""];
-        return lines.LastOrDefault(line => levels.Any(level => line.Contains(level, StringComparison.Ordinal)))
-            ?? (lines.Length > 0 ? string.Join(' ', lines.TakeLast(3)) : null);
+        string[] harmless = [" info: ", " dbug: ", "\"Information\"", "\"Debug\""];
+        var plain = lines.TakeLast(3).Where(line => !HasAny(line, harmless)).ToList();
+        return lines.LastOrDefault(line => HasAny(line, levels)) ?? (plain.Count > 0 ? string.Join(' ', plain) : null);
+
+        static bool HasAny(string line, string[] marks) => marks.Any(mark => line.Contains(mark, StringComparison.Ordinal));
     }
 
     /// <summary>Clients choose the keys in audit lines, so these must neither pass for an error nor reach the status.</summary>

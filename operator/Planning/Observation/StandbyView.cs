@@ -16,6 +16,9 @@ internal sealed record StandbyView(FollowStatus Status)
     /// <summary>Whether the agent has not watched etcd from its freeze to its stop, and therefore does not promote.</summary>
     public bool IsUnwatched { get; init; }
 
+    /// <summary>The source, without a name. Null if the cluster has never been a standby.</summary>
+    public SourceRecord? Source { get; init; }
+
     /// <summary>The standby has all writes of the source up to this time.</summary>
     public DateTimeOffset CurrentAt { get; init; }
 }

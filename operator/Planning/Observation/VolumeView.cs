@@ -44,6 +44,8 @@ internal sealed record VolumeView
 
     public StandbyRecord? Standby { get; init; }
 
+    public SourceRecord? Source { get; init; }
+
     public ResourceQuantity? Requested { get; init; }
 
     /// <summary>Actual size of the volume, or null if the PVC is not bound.</summary>
@@ -99,6 +101,7 @@ internal sealed record VolumeView
             Joining = claim.GetAnnotation(Labels.Joining) is not null,
             Verification = claim.GetAnnotation(Labels.Verification),
             Standby = StandbyRecord.Parse(claim.GetAnnotation(Labels.Standby)),
+            Source = SourceRecord.Parse(claim.GetAnnotation(Labels.Source)),
             Requested = claim.Spec?.Resources?.Requests?.TryGetValue("storage", out var requested) == true ? requested : null,
             Capacity = claim.Status?.Capacity?.TryGetValue("storage", out var capacity) == true ? capacity : null,
             StorageClass = claim.Spec?.StorageClassName,

@@ -132,7 +132,7 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
             _volumes.TryAdd(claim, new() { Ordinal = ordinal, Name = claim, Uid = $"{++_lastId}", ClusterUid = cluster.Uid() });
             var metadata = new V1ObjectMeta { Name = name, Uid = $"{++_lastId}", Annotations = template.Annotations };
             var pod = PodView.From(new() { Metadata = metadata, Spec = spec.Template.Spec }, _names)!;
-            _pods[name] = pod with { Ready = _volumes[claim].MemberId is not null, CreatedAt = now, Node = "unknown" };
+            _pods[name] = pod with { Ready = _volumes[claim].MemberId is not null, CreatedAt = now, Node = $"node-of-{name}" };
         }
     }
 

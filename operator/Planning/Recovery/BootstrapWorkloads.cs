@@ -84,6 +84,13 @@ internal static class BootstrapWorkloads
         return follow with { Name = ClusterNames.Of(cluster).RestoreJob, Work = task, HasOptionalSecrets = true };
     }
 
+    /// <summary>The source's Secret is often deleted with it.</summary>
+    public static AgentWorkload OldSource(RaftCluster cluster, ClusterId promoted)
+    {
+        var follow = Follow(cluster);
+        return follow with { Work = new OldSourceTask((FollowTask)follow.Work, promoted.Value), HasOptionalSecrets = true };
+    }
+
     public static bool IsCutoverRequested(RaftCluster cluster) =>
         cluster.Spec.Bootstrap?.Etcd?.Mode == EtcdBootstrapSpec.Copy || cluster.GetAnnotation(Labels.Cutover) == "true";
 

@@ -8,6 +8,8 @@ namespace Raft.Operator.Planning.Recovery;
 /// <summary>Decides whether a member's data is permanently lost. An unreachable member or node is never sufficient evidence.</summary>
 internal static class LossEvidence
 {
+    public const string Damage = "its data is damaged";
+
     /// <summary>Returns the evidence that the slot no longer has the member's data, or null if the member may return.</summary>
     /// <param name="member">The expected member, or null to accept any member of <paramref name="cluster"/>.</param>
     public static string? Find(ClusterView view, MemberSlot? slot, ClusterId? cluster, MemberId? member) => slot switch
@@ -25,5 +27,5 @@ internal static class LossEvidence
 
     /// <summary>Returns the reason no server can start on the slot's volume, or null if there is none.</summary>
     public static string? FindUnusable(ClusterView view, MemberSlot slot) => slot.Volume?.Loss
-        ?? (DamagedMemberRule.FindPersistentExitCode(view, slot) == DamagedMemberRule.DataDamaged ? "its data is damaged" : null);
+        ?? (DamagedMemberRule.FindPersistentExitCode(view, slot) == DamagedMemberRule.DataDamaged ? Damage : null);
 }

@@ -13,6 +13,12 @@ namespace Raft.Operator.Planning.Recovery;
 internal sealed record AssessedMember(string Name, MemberSlot? Slot, bool IsKnownVoter, string? Loss)
 {
     public MemberReport? Report => Slot?.Identity?.Status;
+
+    /// <summary>Why the data on its volume cannot be used as it is, or null.</summary>
+    public string? Damage => Loss is not null ? (Loss == LossEvidence.Damage ? Loss : null)
+        : Slot?.HasDamagedStore == true ? Slot.Ailment!.Description
+        : Report?.CorruptMembers.Contains(Slot!.Identity!.MemberId) == true ? "the corruption check found different data"
+        : null;
 }
 
 /// <summary>Determines whether quorum can be restored. If it cannot, selects the best data from which to recover the cluster.</summary>
@@ -24,6 +30,9 @@ internal sealed class QuorumAssessment(ClusterView view)
 
     /// <summary>The members that do not respond, but may still have their data.</summary>
     public IEnumerable<AssessedMember> Unreachable => Remaining.Where(member => member.Report is null);
+
+    public IEnumerable<AssessedMember> Voters =>
+        _members.Exists(member => member.IsKnownVoter) ? _members.Where(member => member.IsKnownVoter) : _members;
 
     /// <summary>Whether the quorum loss is permanent, because too few members remain to form a quorum.</summary>
     public bool IsPermanent
@@ -79,10 +88,9 @@ internal sealed class QuorumAssessment(ClusterView view)
         LastLogIndex = (long)report.LastLogIndex,
     };
 
-    /// <summary>Excludes a learner, which may have received only a small part of the data, and a member with a CORRUPT alarm.</summary>
+    /// <summary>Excludes a learner, which may have received only a small part of the data, and a corrupt or damaged member.</summary>
     private static bool HasUsableData(AssessedMember member) =>
-        member.Report is { LastLogIndex: > 0 } report && (member.IsKnownVoter || !report.IsLearner)
-        && !report.CorruptMembers.Contains(member.Slot!.Identity!.MemberId);
+        member is { Damage: null, Report: { LastLogIndex: > 0 } report } && (member.IsKnownVoter || !report.IsLearner);
 
     private static bool LacksQuorum(List<AssessedMember> voters) =>
         voters.Count > 0 && voters.Count(voter => voter.Loss is null) < Quorum.Size(voters.Count);

@@ -22,7 +22,7 @@ internal static class StandbyRule
     public static Step? RunAgent(ClusterView view)
     {
         var (cluster, observed, own) = (view.Desired.Cluster, view.Observation.Bootstrap, view.OwnFollowAgent);
-        if (!view.NeedsFollowAgent)
+        if (!view.NeedsFollowAgent && !view.WatchesOldSource)
         {
             var reason = cluster.Spec.Hibernated == true ? "stopping the agent before the members" : "the cluster has no source to follow";
             return own is null || view.IsPromotionOpen ? null : new StandbyStep.DeleteFollowAgent(reason, own.Uid);
@@ -35,8 +35,12 @@ internal static class StandbyRule
         if (own is not null && view.StandbyStatus.IsPromoting() && view.Standby is null or { HasAgent: true, IsUnwatched: false })
             return null;
 
-        var desired = AgentBuilder.Deployment(BootstrapWorkloads.Follow(cluster), image, own);
-        return own?.Matches(desired) == true ? null : new StandbyStep.ApplyFollowAgent("running the agent for the source", desired);
+        var workload = view.WatchesOldSource
+            ? BootstrapWorkloads.OldSource(cluster, view.ClusterId!.Value)
+            : BootstrapWorkloads.Follow(cluster);
+        var desired = AgentBuilder.Deployment(workload, image, own);
+        var purpose = view.WatchesOldSource ? "watching whether the former source returns" : "running the agent for the source";
+        return own?.Matches(desired) == true ? null : new StandbyStep.ApplyFollowAgent(purpose, desired);
     }
 
     public static Step? Promote(ClusterView view)

@@ -34,7 +34,7 @@ internal static class ConditionReport
     {
         var specProblems = PreconditionRule.FindProblems(view);
         var quorumProblem = FindQuorumProblem(view);
-        var rest = HibernationReport.ExplainOutage(view);
+        var rest = SuccessionReport.ExplainBlock(view) ?? HibernationReport.ExplainOutage(view);
         var quorumLost = rest ?? QuorumLost(view, quorumProblem);
         return
         [
@@ -75,6 +75,7 @@ internal static class ConditionReport
     /// </summary>
     private static string? FindQuorumProblem(ClusterView view) =>
         view is { Bootstrapped: true, IsParked: false } && !view.CorruptMembers.Any() && !view.Observation.Bootstrap.IsAccessDenied
+        && SuccessionRule.FindObstacle(view) is null
             ? QuorumRule.FindProblem(view)
             : null;
 
@@ -121,7 +122,7 @@ internal static class ConditionReport
             return new Finding(false, Creating, CountHealthy(view));
 
         if (DamagedMemberRule.Describe(view) is { } damage)
-            return new Finding(true, "DataDamaged", damage);
+            return new Finding(true, "DataDamaged", EmergencyReport.DescribeOthers(view) is [_, ..] rest ? $"{damage}.{rest}" : damage);
         if (view.CorruptMembers.Contains(null))
             return new Finding(true, "DataDamaged", "the members have different data, and the corrupt member is unknown");
         if (OutageReport.FindObstacle(view) is { } obstacle)

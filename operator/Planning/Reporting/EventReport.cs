@@ -22,7 +22,7 @@ internal static class EventReport
         ConditionTypes.Degraded, ConditionTypes.BootstrapFailed, ConditionTypes.QuorumLost, ConditionTypes.NoSpace,
         ConditionTypes.UpgradeBlocked, ConditionTypes.QuorumAtRisk, ConditionTypes.StepFailing, ConditionTypes.NearQuota,
         ConditionTypes.EarlierBackups, ConditionTypes.VolumeAtRisk, ConditionTypes.OpenAccess, ConditionTypes.VolumeDeleting,
-        ConditionTypes.FieldIgnored,
+        ConditionTypes.FieldIgnored, ConditionTypes.RepairBlocked, ConditionTypes.SecondWriter, ConditionTypes.CertificateExpiring,
     ];
 
     // The events of steps and of other conditions already cover these conditions.

@@ -14,8 +14,8 @@ internal static class ReadinessReport
     /// <summary>The conditions that call for a user, with the seconds for which they may last before that counts.</summary>
     private static readonly (string Type, string Status, int Seconds)[] Stalls =
     [
-        (ConditionTypes.SpecValid, "False", 0), (ConditionTypes.QuorumLost, "True", 0), (ConditionTypes.NoSpace, "True", 60),
-        (ConditionTypes.ObjectsOwned, "False", 60), (ConditionTypes.BootstrapFailed, "True", 60),
+        (ConditionTypes.SpecValid, "False", 0), (ConditionTypes.RepairBlocked, "True", 0), (ConditionTypes.QuorumLost, "True", 0),
+        (ConditionTypes.NoSpace, "True", 60), (ConditionTypes.ObjectsOwned, "False", 60), (ConditionTypes.BootstrapFailed, "True", 60),
         (ConditionTypes.UpgradeBlocked, "True", 60),
     ];
 
@@ -29,6 +29,8 @@ internal static class ReadinessReport
         // This comes first, because Secrets that lock the operator out look like a lost quorum.
         if ((view.Secrets.Refusal ?? view.Secrets.Mismatch) is { } distrust)
             return ReadyState.Stalled(new(false, "SecretsNotTrusted", distrust));
+        if (Read(ConditionTypes.Available) is { Reason: SuccessionReport.Replaced } replaced)
+            return ReadyState.Stalled(replaced);
         foreach (var (type, status, seconds) in Stalls.Where(stall => !view.IsParked || stall.Type == ConditionTypes.SpecValid))
         {
             // The change that gives a full cluster more space must not fail because the cluster is full.

@@ -38,7 +38,7 @@ internal static class RecoveryReport
             : new(
                 false, "NoBackup",
                 "no voter has usable data, and the cluster has no intact RaftBackup; to restore directly from a store, create a "
-                + "RaftCluster with spec.bootstrap");
+                + "RaftCluster with spec.bootstrap; writes after that backup are lost");
     }
 
     private static IEnumerable<string> Describe(ClusterView view, RecoveryStatus recovery)

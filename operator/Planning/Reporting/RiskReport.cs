@@ -23,6 +23,9 @@ internal static class RiskReport
         yield return (ConditionTypes.VolumeDeleting, VolumeReport.Deleting(view));
         (string Type, Finding? Problem)[] warnings =
         [
+            (ConditionTypes.RepairBlocked, EmergencyReport.Create(view)),
+            (ConditionTypes.SecondWriter, SuccessionReport.CreateWarning(view)),
+            (ConditionTypes.CertificateExpiring, StandbyReport.WarnOfExpiry(view)),
             (ConditionTypes.StepFailing, StuckSteps(view.Deferred.Remaining(step))),
             (ConditionTypes.NearQuota, Quota(view)),
             (ConditionTypes.VolumeAtRisk, Volumes(view)),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Globalization;
+using Raft.AgentApi;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Recovery;
@@ -59,8 +60,18 @@ internal static class StandbyReport
         var standby => ExplainStop(view, standby),
     };
 
+    /// <summary>Returns the agent's warning about its certificate for the source, or null. Other problems hide that warning.</summary>
+    public static Finding? WarnOfExpiry(ClusterView view) => view.Standby switch
+    {
+        { Problem: { } warning } when warning.StartsWith(FollowTask.ExpiryWarning, StringComparison.Ordinal) =>
+            new(true, "SourceCertificate", warning),
+        null or { Problem: not null } when view.StandbyStatus.IsStandby()
+            && Finding.Read(view.Status.Conditions, ConditionTypes.CertificateExpiring) is { Status: true } earlier => earlier,
+        _ => null,
+    };
+
     public static string DescribeFailback(ClusterView view) =>
-        "To fail back once the other cluster serves, delete this RaftCluster and its PVCs "
+        "To fail back once the other cluster serves, remove this manifest from Git, delete this RaftCluster and its PVCs "
         + $"(`kubectl delete pvc -n {view.Desired.Names.Namespace} -l {Labels.Cluster}={view.Desired.Names.Cluster}`), create it again "
         + "with spec.bootstrap.follow for that cluster, and promote it.";
 

@@ -23,28 +23,42 @@ internal static class DamagedMemberRule
 
     public static Step? Decide(ClusterView view)
     {
-        var damaged = view.Slots.Where(slot => slot.IsVoter && FindDamage(view, slot) is not null).ToList();
-        if (damaged.Find(IsRequested) is { } selected)
-            return Replace(view, selected, FindDamage(view, selected)!);
-        return damaged switch
-        {
-            [] => SelectRequest(view) is { } requested ? Replace(view, requested, "a user has requested its replacement") : null,
-            [var member] => Replace(view, member, FindDamage(view, member)!),
-            _ => new Step.Wait(
-                $"several members have damaged data; annotate the pod to replace with {Labels.Replace}=true: {Describe(view)}",
-                RequeueIntervals.Long),
-        };
+        var damaged = FindDamagedVoters(view);
+        var due = damaged is [var only] && !StaysForNow(view, only) ? damaged : damaged.FindAll(IsRequested);
+        if (due.Find(slot => CanReplace(view, slot)) is { } member)
+            return Replace(view, member, FindDamage(view, member)!);
+        return SelectRequest(view) is { } requested ? Replace(view, requested, "a user has requested its replacement") : null;
     }
 
+    /// <summary>Holds back voluntary changes. It follows the other repairs, which can make the replacement possible.</summary>
+    public static Step? Wait(ClusterView view) => FindDamagedVoters(view) switch
+    {
+        [] => null,
+        [var only] => new Step.Wait($"{only.Name} must be replaced ({FindDamage(view, only)}), but " + only switch
+        {
+            { IsLeader: true } => "no other member can take over as leader",
+            _ when view.CanRemove(only) => "it is still running",
+            _ => "too few other members are healthy",
+        }, RequeueIntervals.Short),
+        _ => new Step.Wait(
+            $"several members have damaged data; annotate the pod to replace with {Labels.Replace}=true: {Describe(view)}",
+            RequeueIntervals.Long),
+    };
+
     /// <summary>
-    /// Transfers leadership away from a member that a user wants to replace. The transfer must happen before a learner is added, because
-    /// new members copy the leader's data.
+    /// Transfers leadership away from a member that must be replaced. The transfer must happen before a learner is added, because new
+    /// members copy the leader's data.
     /// </summary>
     public static Step? TransferLeadership(ClusterView view) =>
-        view.Leader is { } leader && IsRequested(leader) && TransferTarget.Select(view, mustBeUpdated: false) is { } target
-        && !IsRequested(target)
+        view.Leader is { } leader && (IsRequested(leader) || (FindDamage(view, leader) is not null && Dependencies.HasNoLearner(view)))
+        && TransferTarget.Select(view, mustBeUpdated: false) is { } target && !(IsRequested(target) && FindDamage(view, leader) is null)
             ? MoveLeader(leader, target)
             : null;
+
+    public static List<MemberSlot> FindDamagedVoters(ClusterView view) =>
+        [.. view.Slots.Where(slot => slot.IsVoter && FindDamage(view, slot) is not null)];
+
+    public static bool CanReplace(ClusterView view, MemberSlot slot) => !slot.IsLeader && view.CanRemove(slot);
 
     /// <summary>Returns a description of all damaged members, or null if there are none.</summary>
     public static string? Describe(ClusterView view)
@@ -75,6 +89,7 @@ internal static class DamagedMemberRule
         {
             // The new image may be at fault. After a rollback, the previous image shows whether the data is intact.
             _ when UpgradeRule.IsCanary(view, slot) => null,
+            _ when slot.HasDamagedStore => slot.Ailment!.Description,
             DataDamaged => "its data is damaged",
             Failed when IsVolumeAtFault(view, slot) => "it cannot start because of a failed disk or invalid data",
             // Other exit codes may be unrelated to the volume, for example if a certificate has expired.
@@ -97,6 +112,13 @@ internal static class DamagedMemberRule
         slot.IsVoter && view.HealthyVotersWithout(slot) == view.VoterCount - 1
         && view.Slots.Any(other => other.Healthy && other.Pod!.TemplateHash == slot.Pod!.TemplateHash);
 
+    /// <summary>
+    /// A running member keeps its vote until the missing members have been added. If the others have a quorum, it exits by itself, and
+    /// its next start shows whether the damage lasts.
+    /// </summary>
+    private static bool StaysForNow(ClusterView view, MemberSlot slot) =>
+        slot is { HasDamagedStore: true, Votes: true } && (view.VoterCount < view.Size || view.CanRestart(slot));
+
     private static bool IsRequested(MemberSlot slot) => slot is { IsVoter: true, Pod.ReplacementRequested: true };
 
     /// <summary>
@@ -104,31 +126,14 @@ internal static class DamagedMemberRule
     /// healthy voters. Until then, the request is skipped, so that later rules can finish the previous replacement.
     /// </summary>
     private static MemberSlot? SelectRequest(ClusterView view) => view.Slots.FirstOrDefault(
-        slot => IsRequested(slot) && !slot.IsLeader && view.CanRemove(slot)
-            && ((view.IsComplete && view.PodRejection is null) || !slot.Healthy));
+        slot => IsRequested(slot) && CanReplace(view, slot) && ((view.IsComplete && view.PodRejection is null) || !slot.Healthy));
 
     private static Step.MoveLeader MoveLeader(MemberSlot leader, MemberSlot target) => new(
         $"transferring leadership from {leader.Name}, which will be replaced, to {target.Name}",
         leader.Name, target.Member!.Id, target.Name);
 
-    private static Step Replace(ClusterView view, MemberSlot member, string reason)
-    {
-        if (!view.CanRemove(member))
-        {
-            return new Step.Wait(
-                $"{member.Name} must be replaced ({reason}), but too few other members are healthy", RequeueIntervals.Short);
-        }
-
-        if (member.IsLeader)
-        {
-            return TransferTarget.Select(view, mustBeUpdated: false) is { } target
-                ? MoveLeader(member, target)
-                : new Step.Wait(
-                    $"{member.Name} must be replaced ({reason}), but no other member can take over as leader", RequeueIntervals.Short);
-        }
-
-        return member.Volume is { Retained: false, Terminating: false } volume && view.Desired.Cluster.Spec.Recovery.KeepLostVolumes
+    private static Step Replace(ClusterView view, MemberSlot member, string reason) =>
+        member.Volume is { Retained: false, Terminating: false } volume && view.Desired.Cluster.Spec.Recovery.KeepLostVolumes
             ? new Step.RetainVolume($"keeping the volume of {member.Name} for analysis: {reason}", volume.Name, volume.Uid)
             : new Step.RemoveMember($"replacing {member.Name}: {reason}", member.Name, member.Member!.Id);
-    }
 }

@@ -36,7 +36,9 @@ internal static class Dependencies
     /// <summary>The membership changes one member at a time.</summary>
     public static bool HasNoLearner(ClusterView view) => !view.Members.Any(member => member.IsLearner);
 
-    public static bool CanAddMembers(ClusterView view) => HasNoLearner(view) && !Blocks(view, Work.AddMembers);
+    public static bool CanScaleIn(ClusterView view) => HasNoLearner(view) && DamagedMemberRule.FindDamagedVoters(view).Count == 0;
+
+    public static bool CanAddMembers(ClusterView view) => HasNoLearner(view) && view.HasIntactLeader && !Blocks(view, Work.AddMembers);
 
     /// <summary>Healthy members restart only after all membership changes.</summary>
     public static bool CanRestartMembers(ClusterView view) =>

@@ -13,15 +13,18 @@ internal static class HealthRule
         return unhealthy is null ? null : WaitFor(view, unhealthy);
     }
 
-    public static Step.Wait WaitFor(ClusterView view, MemberSlot unhealthy)
+    public static Step.Wait WaitFor(ClusterView view, MemberSlot unhealthy) =>
+        new($"waiting for {unhealthy.Name}: {Explain(view, unhealthy)}", RequeueIntervals.Short);
+
+    /// <summary>Returns why a member is not healthy, or has not caught up.</summary>
+    public static string Explain(ClusterView view, MemberSlot unhealthy)
     {
         var cause = LostPodRule.DescribeOutage(view, unhealthy) ?? unhealthy.Ailment?.Description ?? CatchUp.Describe(view, unhealthy);
-        var problem = cause ?? unhealthy.Delay ?? unhealthy.Pod switch
+        return cause ?? unhealthy.Delay ?? unhealthy.Pod switch
         {
             null => "the pod does not exist",
             { Ready: false } => "the pod is not ready",
             _ => "the member has not caught up with the leader",
         };
-        return new Step.Wait($"waiting for {unhealthy.Name}: {problem}", RequeueIntervals.Short);
     }
 }

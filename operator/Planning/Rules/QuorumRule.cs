@@ -22,12 +22,11 @@ internal static class QuorumRule
     {
         if (view.Observation.Members is MemberList.Unknown unknown)
         {
-            if (DescribeOutages(view) is { } outages)
-                return outages;
-
-            return view.Slots.FirstOrDefault(slot => slot.Trouble is not null) is { } down
-                ? $"{down.Name} is not running: {down.Trouble}"
-                : $"the member list is unavailable: {unknown.Reason}";
+            // The first of these members may be beyond repair, so the message names all of them.
+            var causes = view.Slots.Select(slot => LostPodRule.DescribeOutage(view, slot) is { } outage ? $"{slot.Name}: {outage}"
+                : slot.Trouble is { } trouble ? $"{slot.Name} is not running: {trouble}"
+                : null);
+            return string.Join("; ", causes.OfType<string>()) is [_, ..] all ? all : $"the member list is unavailable: {unknown.Reason}";
         }
 
         if (view.Leader is null)

@@ -61,6 +61,15 @@ internal static class StandbyRecordRule
 
     public static bool IsReplaced(ClusterView view) => FindVolumes(view).Exists(volume => volume.Standby == Replaced);
 
+    /// <summary>Whether the volumes were last seen as those of a standby or a frozen source.</summary>
+    public static bool RejectedWrites(ClusterView view) => FindLatest(FindVolumes(view)) is { Phase: not StandbyPhases.Promoted };
+
+    /// <summary>Returns the leader's report if it has the current state of the cluster.</summary>
+    public static MemberReport? FindCurrentReport(ClusterView view) =>
+        view.Bootstrapped ? (view.HasQuorum ? view.Leader!.Identity!.Status : null)
+        : Judge(view) == RetainedStandby.Unconfirmed ? FindUpToDateLeader(view)
+        : null;
+
     /// <summary>Returns the ID of the cluster on the retained volumes.</summary>
     public static ClusterId FindClusterId(ClusterView view) => FindVolumes(view)[0].ClusterId ?? default;
 
@@ -85,9 +94,7 @@ internal static class StandbyRecordRule
             return RestoreSource.IsImport(view.Desired.Cluster);
         }
 
-        var report = view.Bootstrapped ? (view.HasQuorum ? view.Leader!.Identity!.Status : null)
-            : Judge(view) == RetainedStandby.Unconfirmed ? FindUpToDateLeader(view)
-            : null;
+        var report = FindCurrentReport(view);
         current = report?.Standby?.Status.Phase switch
         {
             null => null,
@@ -102,7 +109,7 @@ internal static class StandbyRecordRule
     }
 
     /// <summary>Returns the volumes of the cluster or, while it has no ID, those with the data of an earlier one.</summary>
-    private static List<VolumeView> FindVolumes(ClusterView view) =>
+    public static List<VolumeView> FindVolumes(ClusterView view) =>
     [
         .. view.Observation.Volumes.Where(volume => view.ClusterId is { } id
             ? volume.ClusterId == id || (!view.Bootstrapped && volume is { Ordinal: 0, MemberId: null }) // the target of the import

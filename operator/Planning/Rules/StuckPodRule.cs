@@ -57,7 +57,7 @@ internal static class StuckPodRule
 
     private static bool IsStuck(ClusterView view, MemberSlot slot)
     {
-        if (slot is not { IsReady: false, Pod: { Terminating: false } pod })
+        if (slot is not { IsReady: false, HasDamagedStore: false, Pod: { Terminating: false } pod })
             return false;
         if (slot.AwaitsIdentity)
             return true;
@@ -67,13 +67,13 @@ internal static class StuckPodRule
 
         // A member that follows the leader counts towards the quorum, even if its pod is not ready. With one or two voters, any restart
         // interrupts the quorum, so waiting would not help.
-        return slot.Serving
-            ? isOverdue && (view.VoterCount is 1 or 2 || ServingVotersWithout(view, slot) >= Quorum.Size(view.VoterCount))
+        return slot.FollowsLeader
+            ? isOverdue && (view.VoterCount is 1 or 2 || FollowingVotersWithout(view, slot) >= Quorum.Size(view.VoterCount))
             : isOverdue || pod.Problem is not null;
     }
 
-    private static int ServingVotersWithout(ClusterView view, MemberSlot excluded) => view.Slots.Count(
-        slot => slot is { IsVoter: true, Serving: true, Pod.Terminating: false } && slot.Ordinal != excluded.Ordinal);
+    private static int FollowingVotersWithout(ClusterView view, MemberSlot excluded) => view.Slots.Count(
+        slot => slot is { IsVoter: true, FollowsLeader: true, Pod.Terminating: false } && slot.Ordinal != excluded.Ordinal);
 
     /// <summary>
     /// Returns a slot whose pod is missing, terminating, or starting with the current template. The operator waits for that pod to find out

@@ -8,8 +8,6 @@ using Raft.Operator.Plugin.Runtime;
 
 namespace Raft.Operator.Plugin.Commands;
 
-internal sealed record ProblemSummary(string Reason, string? Message, string Remedy);
-
 /// <summary>The result of <c>status</c>: the operator's report, checked against the members, the pods and the operator itself.</summary>
 /// <param name="Notice">Why figures are missing.</param>
 /// <param name="Stale">True if the operator's report is out of date. The members and the tolerance are current even then.</param>
@@ -72,16 +70,8 @@ internal sealed record ClusterSummary(
         if (RolloutReport.FindHold(cluster) is { } hold)
             yield return new("Held", hold, "to continue, set spec.updates.hold to false");
 
-        // A blocked upgrade comes first, because it explains its unhealthy canary.
-        var isUpgradeBlocked = Invocation.Condition(cluster, ConditionTypes.UpgradeBlocked)?.Status == true;
-        foreach (var condition in (status.Conditions ?? []).OrderBy(one => one.Type != ConditionTypes.UpgradeBlocked))
-        {
-            var isExpected = (status.Phase == Phases.Creating && condition.Reason is ConditionReport.Creating)
-                || condition.Reason is Phases.Hibernated or Phases.Waking || EventReport.IsExpected(condition, status.Phase)
-                || (condition.Reason == ConditionReport.MemberUnhealthy && isUpgradeBlocked);
-            if (!isExpected && Remedies.Find(condition) is { } remedy)
-                yield return new(condition.Reason ?? condition.Type, condition.Message, remedy);
-        }
+        foreach (var found in Remedies.FindProblems(status))
+            yield return found;
     }
 
     private static async Task<IEnumerable<ProblemSummary>> FindUnreadyAsync<T>(

@@ -28,6 +28,7 @@ internal static class PromotionCommand
 
     public static string Describe(FollowStatus status) => status.IsStandby()
         ? $"{status.Phase} at revision {status.Revision}, at most {status.LagSeconds} s behind its source"
+            + (status.UpdatedAt is { } time ? $" as of {TimeText.Format(time)}" : "")
             + (status.Compared ? "" : "; not all keys have been compared")
         : $"{status.Phase} at revision {status.Revision}";
 
@@ -78,7 +79,12 @@ internal static class PromotionCommand
     private static async Task ForceAsync(Invocation call, RaftCluster cluster, FollowStatus standby)
     {
         if (standby.SourceResponds)
-            throw new PluginException(StandbyRule.ForceRefusal);
+        {
+            // The condition also names the cause if the standby cannot follow, such as a certificate.
+            var explanation = Explain(cluster);
+            throw new PluginException(
+                explanation.Contains(StandbyRule.ForceRefusal, StringComparison.Ordinal) ? explanation : StandbyRule.ForceRefusal);
+        }
 
         var statesLoss =
             Invocation.Condition(cluster, ConditionTypes.Following) is { Status: false, Reason: not StandbyReport.PromotionBlocked };

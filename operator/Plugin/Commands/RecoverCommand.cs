@@ -25,17 +25,23 @@ internal static class RecoverCommand
         if (FindProposal(cluster) is null)
         {
             if (cluster.Status.QuorumMissingSince is not { } since)
-                throw new PluginException($"the operator reports no loss of quorum for {name}; see `kubectl raft status {name}`");
+            {
+                var remedy = FindEmergency(cluster) ?? $"see `kubectl raft status {name}`";
+                throw new PluginException($"the operator reports no loss of quorum for {name}; {remedy}");
+            }
+
             await call.AnnotateAsync<RaftCluster>(name, Labels.ProposeRecovery, TimeText.Format(since));
             if (call.Get(Flags.DryRun))
                 return;
 
             var deadline = DateTime.UtcNow + Patience;
             cluster = await call.WaitAsync<RaftCluster>(name, current => FindProposal(current) is not null ? null
-                : DateTime.UtcNow < deadline ? "waiting for the operator's proposal"
-                : throw new PluginException($"the operator proposes no recovery: {Explain(current)}"));
+                : DateTime.UtcNow < deadline && !IsFinal(current) ? "waiting for the operator's proposal"
+                : throw new PluginException($"the operator proposes no recovery: {FindEmergency(current) ?? Explain(current)}"));
         }
 
+        if (FindEmergency(cluster) is { } alternative)
+            await Console.Error.WriteLineAsync($"warning: the volumes may have newer data. {Terminal.Clean(alternative)}");
         call.Confirm(Explain(cluster).Split(" To approve,")[0]);
         if (!await call.AnnotateAsync<RaftCluster>(name, Labels.ApproveRecovery, FindProposal(cluster)!))
             return;
@@ -54,6 +60,13 @@ internal static class RecoverCommand
             name, current => current.Status.Recovery?.State == RecoveryStates.Done ? null : Invocation.Activity(current));
         call.Say($"{name} has recovered.");
     }
+
+    private static string? FindEmergency(RaftCluster cluster) =>
+        Invocation.Condition(cluster, ConditionTypes.RepairBlocked) is { Status: true } emergency ? emergency.Message : null;
+
+    /// <summary>Whether the operator has examined the volumes, and has found nothing to propose.</summary>
+    private static bool IsFinal(RaftCluster cluster) =>
+        Invocation.Condition(cluster, ConditionTypes.RecoveryProposed)?.Reason is "NoBackup" or "SurvivorsUnreachable";
 
     /// <summary>Returns the proposal once the condition describes it.</summary>
     private static string? FindProposal(RaftCluster cluster) =>

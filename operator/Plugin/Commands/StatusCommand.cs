@@ -108,8 +108,12 @@ internal static class StatusCommand
         }));
         foreach (var line in CopiedAccessText.Describe(summary.Namespace, summary.Name, summary.CopiedUsers, summary.CopiedRoles))
             Console.WriteLine(Terminal.Clean(line));
-        foreach (var (reason, message, remedy) in summary.Problems)
-            Terminal.Line($"\n{Terminal.Clean(reason)}: {Terminal.Clean(message)}\n  Remedy: {remedy}", new Style(Color.Yellow));
+        foreach (var (reason, message, remedy, runbook) in summary.Problems)
+        {
+            var advice = $"  Remedy: {remedy}{(runbook is null ? "" : $"\n  Runbook: {runbook}")}";
+            Terminal.Line($"\n{Terminal.Clean(reason)}: {Terminal.Clean(message)}\n{advice}", new Style(Color.Yellow));
+        }
+
         if (summary.Notice is not null)
             Console.Error.WriteLine($"warning: {Terminal.Clean(summary.Notice)}");
     }

@@ -88,14 +88,14 @@ public sealed class ReadinessTests
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void A_crashing_sidecar_fails_a_small_cluster_until_it_is_removed(int replicas)
+    [InlineData(1, true)]
+    [InlineData(2, false)] // the member still votes, and the other pod serves
+    public void A_crashing_sidecar_fails_a_cluster_without_a_ready_pod_until_it_is_removed(int replicas, bool hasFailed)
     {
         var observed = new ObservationBuilder(TestResources.Cluster(replicas, configure: spec => spec.DisruptionBudget.Enabled = false));
         observed.Cluster.Status = observed.Plan().Status;
         observed.WithPod(0, pod => pod with { Ready = false, Problem = "CrashLoopBackOff", Node = "node" });
-        Assert.Equal(Failed, Judge(observed.Plan().Status.Conditions));
+        Assert.Equal(hasFailed ? Failed : Current, Judge(observed.Plan().Status.Conditions));
         Assert.Equal(observed.Names.Pod(0), observed.WithOutdatedPods(0).PlanStep<Step.DeletePod>().Name);
     }
 
@@ -108,9 +108,9 @@ public sealed class ReadinessTests
     }
 
     [Theory]
-    [InlineData(0, "True")]
-    [InlineData(3600, "False")]
-    public void A_promoted_learner_counts_for_the_quorum_before_its_first_probe(int unreadyAfterSeconds, string available)
+    [InlineData(0, "Healthy")]
+    [InlineData(3600, "Unhealthy")]
+    public void An_unready_voter_counts_for_the_quorum_and_is_healthy_before_its_first_probe(int unreadyAfterSeconds, string health)
     {
         var observed = new ObservationBuilder(TestResources.Cluster(), members: 2)
             .WithVolume(1, volume => volume with { CreatedAt = TestResources.Start })
@@ -118,7 +118,9 @@ public sealed class ReadinessTests
             .WithReports(report => report with { IsReady = true });
         observed.Now += TimeSpan.FromHours(1);
 
-        Assert.Equal(available, observed.Plan().Status.Condition(ConditionTypes.Available).Status);
+        var status = observed.Plan().Status;
+
+        Assert.Equal(("True", health), (status.Condition(ConditionTypes.Available).Status, status.Members![1].Health));
     }
 
     [Fact]

@@ -107,7 +107,8 @@ internal sealed class PairRun
         Assert.Equal(standby.Phase, _run.Cluster.Status.Standby?.Phase);
         Assert.True(_run.Cluster.GetAnnotation(Labels.Promote) is null, "a request could take effect later");
         Assert.True(standby.Phase == StandbyPhases.Promoted || !_run.Standby.IsSourceFrozen, "neither cluster accepts writes");
-        Assert.Equal(standby.IsStandby() && Spec.Bootstrap is not null, _run.Standby.Deployment is not null);
+        var watchesOldSource = _run.Standby.View?.Source?.WasForced == true;
+        Assert.Equal((standby.IsStandby() || watchesOldSource) && Spec.Bootstrap is not null, _run.Standby.Deployment is not null);
     }
 
     private Action? Start(ClusterOperation operation)

@@ -3,6 +3,7 @@
 using System.Collections.Immutable;
 using k8s;
 using k8s.Models;
+using Raft.Consensus;
 using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
 
@@ -28,6 +29,17 @@ internal sealed class Disk
 
     /// <summary>The code that a server exits with when it starts on this volume, or 0 if it starts successfully.</summary>
     public int ExitCode { get; set; }
+
+    public bool IsFull { get; set; }
+
+    /// <summary>The ailment of the member that runs on this volume.</summary>
+    public Ailment Ailment { get; set; }
+
+    /// <summary>Differs from 0 if the data is corrupt. A new member copies it from the leader.</summary>
+    public int Variant { get; set; }
+
+    /// <summary>Whether no node accepts a pod with this volume.</summary>
+    public bool IsUnschedulable { get; set; }
 }
 
 internal sealed class Claim(int ordinal, string uid, ResourceQuantity size)
@@ -56,8 +68,11 @@ internal sealed class Claim(int ordinal, string uid, ResourceQuantity size)
 
     public StandbyRecord? Standby { get; set; }
 
+    public SourceRecord? Source { get; set; }
+
     public void Annotate(IDictionary<string, string?> annotations)
     {
+        Source = annotations.TryGetValue(Labels.Source, out var source) ? SourceRecord.Parse(source) : Source;
         Standby = annotations.TryGetValue(Labels.Standby, out var record) ? StandbyRecord.Parse(record) : Standby;
         GivenClass = annotations.TryGetValue(Labels.StorageClass, out var name) ? name : GivenClass;
         GivenBytes = annotations.TryGetValue(Labels.StorageBytes, out var bytes) ? long.Parse(bytes!, null) : GivenBytes;
@@ -116,6 +131,11 @@ internal sealed class Pod(int ordinal, string uid, V1PodTemplateSpec template, D
     public DateTimeOffset? DrainedAt { get; set; }
 
     public bool NodeLost { get; set; }
+
+    /// <summary>Set if the operator can also see the outage on the Node object.</summary>
+    public DateTimeOffset? NodeDownSince { get; set; }
+
+    public bool ReplacementRequested { get; set; }
     public int ExitCode => Claim?.Disk.ExitCode ?? 0;
     public bool Scheduled => Claim is not null;
     public bool Running => Scheduled && CanStart && ExitCode == 0 && StartsInTicks <= 0 && DeletionTimestamp is null && !NodeLost;
@@ -164,6 +184,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         {
             // A pod whose PVC was deleted remains pending. The controller creates a new PVC only with a new pod.
             if (pod is { Claim: null, DeletionTimestamp: null } && !LacksVolumes
+                && Claims.GetValueOrDefault(pod.Ordinal)?.Disk.IsUnschedulable != true
                 && Claims.TryGetValue(pod.Ordinal, out var claim) && claim is { Terminating: false, CanBind: true, Disk.NodeDeleted: false })
             {
                 Scheduler.Schedule(pod, claim, Pods.Values);
@@ -245,7 +266,11 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
             : !pod.CanStart && pod.StartsInTicks <= 0 ? "ImagePullBackOff"
             : pod.ExitCode != 0 ? "CrashLoopBackOff"
             : null,
-        Explanation = !pod.Scheduled ? "Unschedulable; add a node" : pod.CanStart ? null : "ImagePullBackOff; correct spec.version",
+        Explanation = !pod.Scheduled ? "Unschedulable; add a node"
+            : !pod.CanStart ? "ImagePullBackOff; correct spec.version"
+            : pod.Claim!.Disk.IsFull ? PodTrouble.FullVolume
+            : null,
+        ReplacementRequested = pod.ReplacementRequested,
         HasFailingImage = pod is { Scheduled: true, CanStart: false, StartsInTicks: <= 0 },
         ExitCode = pod.ExitCode == 0 ? null : pod.ExitCode,
         Restarts = pod.ExitCode == 0 ? 0 : (int)(Now - pod.ReadyChangedAt).TotalSeconds / 10,
@@ -265,6 +290,7 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         Verification = claim.Verification,
         Joining = claim.Joining,
         Standby = claim.Standby,
+        Source = claim.Source,
         Requested = claim.Size,
         Capacity = claim.CanBind ? claim.Size : null,
         StorageClass = claim.Class,

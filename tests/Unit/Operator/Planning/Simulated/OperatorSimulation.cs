@@ -57,6 +57,10 @@ internal sealed class OperatorSimulation
     public List<Step> Steps { get; } = [];
     public List<ClusterEvent> Events { get; } = [];
     public List<SecretView> Secrets { get; } = [];
+
+    /// <summary>The records on the PVCs of other clusters in the namespace.</summary>
+    public List<PromotedCluster> Promoted { get; } = [];
+
     /// <summary>The result of the next verification of a canary.</summary>
     public CanaryVerdict Verdict { get; set; }
 
@@ -122,7 +126,11 @@ internal sealed class OperatorSimulation
             Volumes = live ? _volumeCache.Current : _volumeCache.Read(),
             Probes = pods.ToImmutableDictionary(pod => pod.Name, Probe),
             Members = members,
-            Bootstrap = Agent.Observe() with { FollowAgent = Standby.Deployment },
+            Bootstrap = Agent.Observe() with { FollowAgent = Standby.Deployment, IsOldSourceWritable = Standby.IsOldSourceWritable },
+            Promoted = [.. Promoted],
+            Freeze = Standby.Freeze,
+            Outages = Kubernetes.Pods.Values.Where(pod => pod.NodeDownSince is not null)
+                .ToImmutableDictionary(pod => pod.Ordinal, pod => new OutageView("node", pod.NodeDownSince)),
             Backups = new([.. Agent.Backups], []),
             Objects = [.. Kubernetes.Objects],
             Secrets = [.. Secrets],
@@ -335,7 +343,7 @@ internal sealed class OperatorSimulation
                 Raft.TransferLeadership(move.To);
                 break;
             case Step.DisarmCorruptAlarm when Raft.HasQuorum:
-                Raft.Corrupt.RemoveWhere(corrupt => Raft.Members.All(member => member.Id != corrupt));
+                Raft.Corrupt.RemoveWhere(corrupt => corrupt != MemberId.None && Raft.Members.All(member => member.Id != corrupt));
                 break;
             case Step.RetainVolume retain when Claim(retain.ClaimUid) is { } retained:
                 retained.Retained = true;

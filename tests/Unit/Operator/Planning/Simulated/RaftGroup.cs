@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Collections.Immutable;
+using Raft.Consensus;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Tests.Simulated;
@@ -21,6 +22,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
     private readonly Dictionary<MemberId, Disk> _disks = [];
     private readonly List<(ClusterId Id, List<GroupMember> Voters)> _formerClusters = [];
     private int _writes;
+    private string _compared = "";
 
     /// <summary>The writes that were acknowledged to clients.</summary>
     public ImmutableList<int> Acknowledged { get; private set; } = [];
@@ -31,7 +33,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
     public ClusterId? Id { get; private set; }
     public List<GroupMember> Members { get; } = [];
 
-    /// <summary>The members with a CORRUPT alarm.</summary>
+    /// <summary>The members with a CORRUPT alarm. <see cref="MemberId.None"/> stands for an unknown one.</summary>
     public HashSet<MemberId> Corrupt { get; } = [];
     public MemberId? LeaderId { get; private set; }
     public ulong Committed { get; private set; } = 20000;
@@ -44,6 +46,11 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
     public int QuorumSize => Quorum.Size(Voters.Count());
     public bool HasQuorum => Id is not null && Voters.Count(IsRunning) >= QuorumSize;
 
+    /// <summary>Whether the last second's write was acknowledged.</summary>
+    public bool HasCommitted { get; private set; }
+
+    public Disk? LeaderDisk => Members.Find(member => member.Id == LeaderId && IsRunning(member)) is { } leader ? DiskOf(leader) : null;
+
     public bool IsRunning(GroupMember member) => IsRunning(member, Id);
 
     private bool IsRunning(GroupMember member, ClusterId? cluster) => kubernetes.Pods.TryGetValue(member.Ordinal, out var pod)
@@ -51,28 +58,85 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
 
     public void Tick()
     {
+        HasCommitted = false;
         if (Id is null)
             return;
+        StopDamagedMembers();
         if (!HasQuorum || !Members.Any(member => member.Id == LeaderId && IsRunning(member)))
             LeaderId = null;
         if (LeaderId is null && HasQuorum)
             SetLeader(Voters.Where(IsRunning).OrderByDescending(Position).ThenBy(_ => random.Next()).First().Id);
         if (LeaderId is not null)
+        {
+            ResignIfSick();
             Write();
+            CompareHashes();
+        }
 
         foreach (var member in Members.Where(member => LeaderId is not null && IsRunning(member)))
         {
             member.Started = true;
             var disk = kubernetes.Pods[member.Ordinal].Claim!.Disk;
-            disk.Applied = member.Id == LeaderId ? Committed : Math.Min(Committed, disk.Applied + CatchUpPerTick);
+            var speed = disk.Ailment switch
+            {
+                Ailment.CatchingUp => CatchUpPerTick / 10,
+                _ when disk.Ailment == Ailment.TooSlow || disk.LastLogTerm == 0 => 0UL,
+                _ => CatchUpPerTick,
+            };
+            disk.Applied = member.Id == LeaderId ? Committed : Math.Min(Committed, disk.Applied + speed);
+            if (disk.Ailment == Ailment.CatchingUp && disk.Applied == Committed)
+                disk.Ailment = Ailment.None;
         }
 
         foreach (var pod in kubernetes.Pods.Values)
         {
-            kubernetes.SetReady(pod, LeaderId is not null && DrainingFor(pod) is null
+            kubernetes.SetReady(pod, LeaderId is not null && DrainingFor(pod) is null && !TurnsClientsAway(pod)
                 && Voters.Any(member => member.Ordinal == pod.Ordinal && IsRunning(member)));
         }
     }
+
+    /// <summary>Runs the corruption check whenever other members can be compared than before, as a stand-in for its period.</summary>
+    public void CompareHashes()
+    {
+        var compared = Members.FindAll(
+            member => IsRunning(member) && DiskOf(member) is { LastLogTerm: > 0, Ailment: not Ailment.DamagedStore });
+        var groups = compared.GroupBy(member => DiskOf(member).Variant).ToList();
+        var previous = _compared;
+        _compared = groups.Count > 1 ? string.Join(',', compared.Select(member => member.Id)) : "";
+        if (_compared == previous || groups.Count < 2 || LeaderDisk?.Ailment == Ailment.DamagedStore)
+            return;
+        var majority = groups.Find(group => group.Count() >= Quorum.Size(compared.Count));
+        Corrupt.UnionWith(majority is null ? [MemberId.None] : compared.Except(majority).Select(member => member.Id));
+    }
+
+    private bool TurnsClientsAway(Pod pod) => pod.Claim?.Disk is { } disk && disk.Member != LeaderId && disk.Ailment.PreventsServing();
+
+    /// <summary>A damaged member exits once intact ones have a quorum. It never starts again, whatever has stopped it.</summary>
+    private void StopDamagedMembers()
+    {
+        foreach (var claim in kubernetes.Claims.Values.Where(claim => claim.Disk.Ailment == Ailment.DamagedStore))
+        {
+            var intact = Voters.Count(voter => IsRunning(voter) && !DiskOf(voter).Ailment.PreventsServing());
+            var isRunning = Members.Exists(member => member.Id == claim.Disk.Member && IsRunning(member));
+            if (!isRunning || (LeaderId is not null && LeaderId != claim.Disk.Member && intact >= QuorumSize))
+                (claim.Disk.Ailment, claim.Disk.ExitCode) = (Ailment.None, 74);
+        }
+    }
+
+    private void ResignIfSick()
+    {
+        var disk = LeaderDisk!;
+        if (disk.Ailment is Ailment.CatchingUp or Ailment.TooSlow or Ailment.MissingEntries or Ailment.LeaderUnreachable)
+            disk.Ailment = Ailment.None; // only followers have these
+        if (disk.Ailment.PreventsServing() && Voters.FirstOrDefault(
+            voter => IsRunning(voter) && !DiskOf(voter).Ailment.PreventsServing()) is { } successor)
+            TransferLeadership(successor.Id);
+    }
+
+    private ImmutableDictionary<MemberId, AilmentReport> ListAilments(MemberId reporter) => Members
+        .Where(member => IsRunning(member) && DiskOf(member).Ailment is not (Ailment.None or Ailment.CatchingUp))
+        .Where(member => reporter == LeaderId || (member.Id == reporter && DiskOf(member).Ailment != Ailment.TooSlow))
+        .ToImmutableDictionary(member => member.Id, member => new AilmentReport($"{DiskOf(member).Ailment}", $"{DiskOf(member).Ailment}"));
 
     private TimeSpan? DrainingFor(Pod pod) =>
         kubernetes.Now - pod.DrainedAt is { TotalSeconds: < 60 } elapsed && pod.Claim!.Disk.Member != LeaderId ? elapsed : null;
@@ -137,11 +201,12 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
             ? new MemberProbe.Unreachable("connection refused")
             : new MemberProbe.Initialized(cluster, id, "1", new MemberReport(
                 leader, Term, Committed, disk.Applied, Members.Exists(member => member.Id == id && member.IsLearner),
-                [.. Corrupt.Select(corrupt => $"memberID:{corrupt.Value} alarm:CORRUPT ")],
+                [.. Corrupt.Select(corrupt => $"{(corrupt == MemberId.None ? "" : $"memberID:{corrupt.Value} ")}alarm:CORRUPT ")],
                 LastLogTerm: disk.LastLogTerm, LastLogIndex: disk.LastLogIndex)
             {
                 ClusterVersion = Math.Min(ClusterVersion, pod.MaxClusterVersion),
-                IsReady = leader is not null,
+                IsReady = leader is not null && !TurnsClientsAway(pod),
+                Ailments = ListAilments(id),
                 Standby = standby,
                 DrainingFor = DrainingFor(pod),
                 MaxClusterVersion = pod.MaxClusterVersion,
@@ -165,10 +230,22 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
         var log = DiskOf(Members.First(member => member.Id == LeaderId)).Writes;
         Assert.True(log == Acknowledged || !Acknowledged.Except(log).Any(), "the leader lacks an acknowledged write");
 
+        // A damaged leader sends no snapshot to a new member. A member that is behind catches up if the writes have to wait for it.
+        var receivers = Members.Where(member => IsRunning(member)
+            && DiskOf(member).Ailment is not (Ailment.StalledDisk or Ailment.MissingEntries)
+            && (DiskOf(member).LastLogTerm > 0 || LeaderDisk!.Ailment != Ailment.DamagedStore)).ToList();
+        var current = receivers.FindAll(member => DiskOf(member).Ailment is not (Ailment.CatchingUp or Ailment.TooSlow));
+        receivers = current.Count(member => !member.IsLearner) >= QuorumSize ? current : receivers;
+        if (!(HasCommitted = receivers.Count(member => !member.IsLearner) >= QuorumSize))
+            return;
+
         Committed += (ulong)random.Next(100);
         Acknowledged = log.Add(++_writes);
-        foreach (var disk in Members.Where(IsRunning).Select(DiskOf))
+        foreach (var disk in receivers.Select(DiskOf).Append(LeaderDisk!))
+        {
+            disk.Variant = disk.LastLogTerm == 0 ? LeaderDisk!.Variant : disk.Variant;
             (disk.Writes, disk.LastLogTerm) = (Acknowledged, Term);
+        }
     }
 
     private Disk DiskOf(GroupMember member) => kubernetes.Pods[member.Ordinal].Claim!.Disk;

@@ -22,10 +22,12 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
         _hasForeignObject = simulation.Kubernetes.Objects.Exists(existing => existing.Metadata.OwnerReferences is null);
     }
 
-    /// <summary>Whether a member's data is intact and accessible. Only exit code 74 indicates damaged data.</summary>
+    /// <summary>Whether a member's data is intact and accessible. Exit code 70 counts as damage only if all other members run.</summary>
     private bool IsIntact(GroupMember member) =>
         !simulation.Raft.Corrupt.Contains(member.Id)
         && simulation.Kubernetes.Claims.TryGetValue(member.Ordinal, out var claim) && claim.Disk.Member == member.Id && claim.Disk.ExitCode != 74
+        && claim.Disk is { Variant: 0, Ailment: not Consensus.Ailment.DamagedStore }
+        && (claim.Disk.ExitCode != 70 || simulation.Raft.Voters.Any(other => other != member && !simulation.Raft.IsRunning(other)))
         && claim.Verification?.EndsWith(nameof(CanaryVerdict.Outvoted), StringComparison.Ordinal) != true
         && !(simulation.Kubernetes.Pods.TryGetValue(member.Ordinal, out var pod) && pod.NodeLost);
 
@@ -98,6 +100,8 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
 
         if (voter.Id == simulation.Raft.LeaderId)
             return "removes the leader";
+        if (simulation.Raft.LeaderDisk?.Ailment == Consensus.Ailment.DamagedStore)
+            return "removes a voter while the leader is damaged";
         var remaining = _runningVoters.Count(ordinal => ordinal != voter.Ordinal);
         return remaining < Quorum.Size(simulation.Raft.Voters.Count() - 1) ? "leaves the remaining voters without a quorum" : null;
     }

@@ -15,11 +15,16 @@ internal sealed class StandbyAgent(OperatorSimulation run)
     private long _attempt;
     private bool _isRequested;
     private bool _wasForced;
+    private DateTimeOffset? _promotedAt;
 
     /// <summary>Whether the current agent has checked the frozen source while that was running.</summary>
     private bool _hasWatched;
 
     public AgentDeploymentView? Deployment { get; private set; }
+
+    public FreezeRecord? Freeze { get; private set; }
+
+    public bool IsOldSourceWritable => _wasForced && IsSourceRunning && Deployment is not null;
 
     public bool IsSourceRunning { get; set; } = true;
 
@@ -52,6 +57,8 @@ internal sealed class StandbyAgent(OperatorSimulation run)
     })
     {
         HasAgent = Deployment is not null,
+        Source = _phase == Frozen && _promotedAt is null ? null
+            : new("", new(0x50), _phase == Promoted ? _promotedAt ??= run.Kubernetes.Now : _promotedAt, _wasForced),
         IsUnwatched = IsEtcdDrained && !IsSourceRunning && !_hasWatched,
         Problem = IsStalled ? "the login was rejected" : _phase == Confirmed && IsSourceEtcd && IsSourceRunning ? "etcd responds" : null,
     };
@@ -80,7 +87,7 @@ internal sealed class StandbyAgent(OperatorSimulation run)
         switch (step)
         {
             case StandbyStep.ApplyFollowAgent apply:
-                Assert.True(_phase != Promoted, "an agent is started for a promoted cluster");
+                Assert.True(_phase != Promoted || _wasForced, "an agent is started after a planned promotion");
                 Assert.False(IsEtcdDrained && _hasWatched, "the agent is restarted while it vouches for etcd");
                 var cached = apply.Deployment with { Spec = null };
                 Deployment = AgentDeploymentView.From(cached, []) with { Uid = Deployment?.Uid ?? run.Kubernetes.NextUid() };
@@ -91,6 +98,12 @@ internal sealed class StandbyAgent(OperatorSimulation run)
                 break;
             case StandbyStep.RequestPromotion request when run.Raft.HasQuorum:
                 Apply(request.Request);
+                break;
+            case StandbyStep.RecordFreeze:
+                Freeze ??= new(run.Kubernetes.NextUid(), run.Kubernetes.Now);
+                break;
+            case StandbyStep.ForgetFreeze forget when forget.Uid == Freeze?.Uid:
+                Freeze = null;
                 break;
             case StandbyStep.EndPromotionRequest:
                 run.Cluster.SetAnnotation(Labels.Promote, null);

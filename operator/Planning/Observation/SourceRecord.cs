@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Globalization;
+
+namespace Raft.Operator.Planning.Observation;
+
+/// <summary>Notes on the PVCs of a standby which cluster it follows, or has replaced. It outlives the RaftCluster.</summary>
+/// <param name="Name">The source's RaftCluster, if the endpoints are those of one in the same namespace. Otherwise, it is empty.</param>
+/// <param name="PromotedAt">Null while the standby follows.</param>
+internal sealed record SourceRecord(string Name, ClusterId ClusterId, DateTimeOffset? PromotedAt = null, bool WasForced = false)
+{
+    public static SourceRecord? Parse(string? text) =>
+        text?.Split('/') is [var name, var id, var time, var kind] && Planning.ClusterId.Parse(id) is { } cluster
+            ? new(name, cluster, ParseTime(time), kind == "forced")
+            : null;
+
+    public static DateTimeOffset? ParseTime(string? text) =>
+        DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? time : null;
+
+    public static string Format(DateTimeOffset? time) => time?.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) is { } text
+        ? $"{text}Z"
+        : "";
+
+    public override string ToString() => $"{Name}/{ClusterId}/{Format(PromotedAt)}/{(WasForced ? "forced" : "")}";
+}
+
+/// <summary>The <see cref="SourceRecord"/> of another RaftCluster in the namespace, which may exist only as PVCs.</summary>
+internal sealed record PromotedCluster(string Name, SourceRecord Source);
+
+/// <summary>
+/// A Secret without data or owner. It exists while the cluster is frozen, so it remains if a frozen source is deleted with its PVCs.
+/// </summary>
+internal sealed record FreezeRecord(string Uid, DateTimeOffset CreatedAt);
