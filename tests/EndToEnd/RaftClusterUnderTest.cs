@@ -136,6 +136,7 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
     {
         await KubectlAsync("delete", "raftcluster", name, "--ignore-not-found", "--timeout=180s");
         await KubectlAsync("delete", "pvc", "--selector", $"raft.io/cluster={name}", "--wait=false");
+        await KubectlAsync("delete", "secret", $"{name}-freeze-record", "--ignore-not-found");
         await DeleteAsync();
     }
 

@@ -31,6 +31,14 @@ spec:
         summary: Cluster {{ $cluster }} has lost its quorum.
         description: A majority of the voting members has not responded for one minute. Writes and linearizable reads fail until enough members return.
         runbook_url: {{ $runbooks }}/RaftQuorumLost.md
+    - alert: RaftRepairBlocked
+      expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="RepairBlocked", status="True"}) == 1
+      for: 2m
+      labels: {severity: critical}
+      annotations:
+        summary: Cluster {{ $cluster }} has damaged data that the operator cannot repair alone.
+        description: The cluster may still accept writes, but any further failure can stop it. Do not restart its members.
+        runbook_url: {{ $runbooks }}/RaftRepairBlocked.md
     - alert: RaftMemberDown
       expr: max by (namespace, cluster, pod) (up{ {{- $of -}} }) == 0
       for: 10m
@@ -84,6 +92,22 @@ spec:
         summary: Standby {{ $cluster }} has stopped following its source.
         description: It keeps its data, but does not continue by itself. The Following condition names the cause.
         runbook_url: {{ $runbooks }}/RaftStandbyStalled.md
+    - alert: RaftSecondWriter
+      expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="SecondWriter", status="True"}) == 1
+      for: 1m
+      labels: {severity: critical}
+      annotations:
+        summary: Cluster {{ $cluster }} and its source or its successor both accept writes.
+        description: A standby has been promoted by force, but its former source is running. Their clients see different data.
+        runbook_url: {{ $runbooks }}/RaftSecondWriter.md
+    - alert: RaftStandbyCertificateExpiring
+      expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="CertificateExpiring", status="True"}) == 1
+      for: 10m
+      labels: {severity: warning}
+      annotations:
+        summary: The certificate of standby {{ $cluster }} for its source expires soon.
+        description: The standby will then stop following. Copy the current Secret from the source.
+        runbook_url: {{ $runbooks }}/RaftStandbyCertificateExpiring.md
     - alert: RaftSourceNotReleased
       expr: min by (namespace, cluster) (raft_server_standby_release_pending{ {{- $of -}} }) == 1
       for: 2m

@@ -33,6 +33,9 @@ internal sealed class Machine(string repository)
     /// <summary>Overwrites part of each store file of a datastore pod, which keeps running.</summary>
     public Task DamageStoreAsync(string ns, string pod) => RunAsync("damage-store", ns, pod);
 
+    /// <summary>Deletes the write-ahead log of a datastore pod, which keeps running.</summary>
+    public Task RemoveLogAsync(string ns, string pod) => RunAsync("remove-log", ns, pod);
+
     /// <summary>Makes the syncs of a pod hang until <see cref="ResumeDiskAsync"/> is called.</summary>
     public Task StallDiskAsync(string ns, string pod) => RunAsync("stall-disk", ns, pod);
 

@@ -63,7 +63,7 @@ public sealed class FailingOver(SampleCluster shared) : RecoveryScenario(shared)
                 {{Sample.Manifest(3)}}
                   bootstrap: {follow: {endpoints: ["https://standby-client:2379"], tlsSecretRef: {name: standby-client-tls} } }
                 """);
-            await Resource(Sample).WaitForConditionAsync("BootstrapFailed", reason: "ExistingData", message: "standby has been promoted");
+            await Resource(Sample).WaitForConditionAsync("Stalled", reason: "Replaced", message: "standby has been promoted");
             Assert.Empty(await Sample.Membership.PodsAsync());
         }
         finally

@@ -129,6 +129,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
         from Match selector in Selector().Matches(alert.Expr)
         where alert.Name != "RaftPrefixQuotaNearlyReached" // the operator cannot reach these members; see QuotaMetricsTests
         where alert.Name != "RaftPeerPortExposed" // only the user's own Secrets can give that condition; see SecretSwitchTests
+        where alert.Name is not ("RaftRepairBlocked" or "RaftSecondWriter" or "RaftStandbyCertificateExpiring") // absent until needed
         select ProblemLabel().Replace(selector.Value, "");
 
     /// <summary>Sends writes, reads and invalid requests until canceled.</summary>
