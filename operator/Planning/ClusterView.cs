@@ -5,7 +5,6 @@ using Raft.Operator.Api;
 using Raft.Operator.Planning.Agents;
 using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
-using Raft.Operator.Planning.Recovery;
 
 namespace Raft.Operator.Planning;
 
@@ -74,7 +73,7 @@ internal sealed class ClusterView : ClusterFacts
 
     /// <summary>After a forced promotion, an agent watches whether the source returns. It never changes the source.</summary>
     public bool WatchesOldSource => StandbyStatus?.Phase == StandbyPhases.Promoted && !RestsAgent
-        && Desired.Cluster.Spec.Bootstrap?.Follow is not null && SuccessionRule.FindSource(this) is { WasForced: true };
+        && Desired.Cluster.Spec.Bootstrap?.Follow is not null && Observation.Volumes.Any(volume => volume.Source?.WasForced == true);
 
     /// <summary>Whether the source may be frozen, or is about to be. Only the agent ends a promotion, and releases the source.</summary>
     public bool IsPromotionOpen => StandbyStatus.IsPromoting() || StandbyStatus.IsReleasePending();

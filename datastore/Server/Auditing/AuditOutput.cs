@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.Win32.SafeHandles;
-using Raft.Server.Limits;
 
 namespace Raft.Server.Auditing;
 

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Connections;
 namespace Raft.Server.Connections;
 
 /// <summary>
-/// The buffers of all connections. Kestrel's own pool keeps what a burst has needed for a quarter of an hour, and pins it. No limit counts
+/// The buffers of all connections. Kestrel's own pool keeps the buffers of a burst for many minutes, and pins them. No limit counts
 /// that memory, so a later burst of another kind could exhaust the heap. This pool leaves its surplus to the garbage collector.
 /// </summary>
 /// <param name="keptBytesMax">The most that the pool keeps for reuse.</param>

@@ -16,7 +16,6 @@ using Raft.Server.Limits.Responses;
 using Raft.Server.Limits.Watches;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
-using Raft.Server.Rpc;
 
 namespace Raft.Server.Gateway;
 

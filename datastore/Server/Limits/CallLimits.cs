@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Connections.Features;
 
 namespace Raft.Server.Limits;
 
-/// <summary>What one call holds of the limits, and which of them it has met. A small call that never waits has no such object.</summary>
+/// <summary>The permits of one call, and the limits that it has met. A small call that never waits has no such object.</summary>
 internal sealed class CallLimits
 {
     /// <summary>The trailer that names the limit which has refused a call. A JSON response has it as a header.</summary>

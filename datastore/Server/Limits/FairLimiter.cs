@@ -40,7 +40,7 @@ internal sealed class FairLimiter(Limit limit, Resource? charged = null)
     /// <summary>How often permits have released something. While this number grows, the queues move.</summary>
     public long Releases => Volatile.Read(ref _releases);
 
-    /// <summary>The other limits need not know who holds what, which saves each write a lookup.</summary>
+    /// <summary>The other limits need no list of their holders, which saves each write a lookup.</summary>
     private bool TracksPermits => limit.Sharing is Sharing.ThreeQuarters or Sharing.TenantPlaces or Sharing.AddressPlaces;
 
     /// <summary>Returns a permit that holds nothing yet.</summary>
@@ -132,7 +132,7 @@ internal sealed class FairLimiter(Limit limit, Resource? charged = null)
         LinkedListNode<Waiter> place;
         lock (_lock)
         {
-            // A growing permit goes first. Otherwise, it could wait behind a call that waits for what it holds.
+            // A growing permit goes first. Otherwise, it could wait behind a call that waits for its release.
             var share = GetShare(permit);
             if (share.Waiters.Count == 0)
                 share.Start = _clock;

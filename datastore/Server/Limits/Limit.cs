@@ -41,9 +41,9 @@ internal enum Sharing
     ThreeQuarters,
 }
 
-/// <summary>A row of the <see cref="LimitTable"/>, with its counters. Whatever enforces the limit reports here. Thread-safe.</summary>
+/// <summary>A row of the <see cref="LimitTable"/>, with its counters. The enforcing component reports here. Thread-safe.</summary>
 /// <param name="protects">This text, the outcome and the remedy appear in the manual.</param>
-/// <param name="outcome">What a client gets beyond the capacity.</param>
+/// <param name="outcome">The result for a client beyond the capacity.</param>
 internal sealed class Limit(string name, string protects, long size, LimitUnit unit, Sharing sharing, string outcome, string remedy)
 {
     private long _used;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Server.Limits.Responses;
 using Raft.Server.Options;
 using static Raft.Server.Limits.LimitUnit;
 
@@ -147,7 +146,7 @@ internal sealed class LimitTable(ServerOptions options, DescriptorLimits descrip
         Sharing.ThreeQuarters, WaitsForMemory, SlowReaders);
 
     public Limit LargeResponses { get; } = Add(
-        rows, "large_responses", "memory of larger responses and events, and of what lists read ahead or sort",
+        rows, "large_responses", "memory of larger responses and events, and of the pairs that lists read ahead or sort",
         options.Memory.ResponseBytes / 2, Bytes, Sharing.ThreeQuarters, WaitsForMemory, SlowReaders);
 
     public Limit WriteResponses { get; } = Add(

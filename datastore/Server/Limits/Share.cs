@@ -2,7 +2,7 @@
 
 namespace Raft.Server.Limits;
 
-/// <summary>One caller's part of a <see cref="FairLimiter"/>: what it holds, and what it waits for. The limiter's lock guards it.</summary>
+/// <summary>One caller's part of a <see cref="FairLimiter"/>: its permits and its waiting calls. The limiter's lock guards it.</summary>
 internal sealed class Share(CallerKey key)
 {
     public CallerKey Key => key;

@@ -4,7 +4,6 @@ using System.IO.Compression;
 using System.IO.Pipelines;
 using Raft.Metrics;
 using Raft.Server.Auditing;
-using Raft.Server.Connections;
 using Raft.Server.Limits.Connections;
 using Raft.Storage;
 using Raft.Transport;

@@ -71,7 +71,7 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// <summary>Maximum total size of unsent events, in bytes.</summary>
     public long UnsentEventBytes => Math.Min(128L << 20, Available / 8);
 
-    /// <summary>Maximum number of unsent events. Watchers share the encoded events, but each needs a place in a list that doubles.</summary>
+    /// <summary>Maximum number of unsent events. Watchers share the encoded events, but each needs up to 16 bytes in a list.</summary>
     public long UnsentEvents => UnsentEventBytes / 16;
 
     /// <summary>

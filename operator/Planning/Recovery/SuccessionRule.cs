@@ -7,10 +7,6 @@ using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Recovery;
 
-/// <summary>Evidence that another cluster serves in place of this one.</summary>
-/// <param name="Successor">The promoted RaftCluster, or null if only a freeze is known.</param>
-internal sealed record Succession(string? Successor, DateTimeOffset At);
-
 /// <summary>
 /// Keeps a manifest, such as one that Git applies again, from starting a cluster whose standby has taken over. The evidence is in the
 /// namespace: the <see cref="SourceRecord"/> of a promoted cluster, or the <see cref="FreezeRecord"/> of its source.
@@ -18,7 +14,7 @@ internal sealed record Succession(string? Successor, DateTimeOffset At);
 internal static class SuccessionRule
 {
     public static Step? Block(ClusterView view) => FindObstacle(view) is { } succession
-        ? new Step.Wait(Reporting.SuccessionReport.DescribeBlock(view, succession), RequeueIntervals.Medium)
+        ? new Step.Wait(succession.DescribeBlock(view), RequeueIntervals.Medium)
         : null;
 
     /// <summary>Returns why the cluster must not start. A running cluster has no such obstacle, so that its pods can restart.</summary>

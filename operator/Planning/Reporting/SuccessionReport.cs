@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Operator.Api;
-using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Recovery;
 
 namespace Raft.Operator.Planning.Reporting;
@@ -13,17 +12,7 @@ internal static class SuccessionReport
 
     /// <summary>Returns why no pod starts, or null.</summary>
     public static Finding? ExplainBlock(ClusterView view) =>
-        SuccessionRule.FindObstacle(view) is { } succession ? new(false, Replaced, DescribeBlock(view, succession)) : null;
-
-    public static string DescribeBlock(ClusterView view, Succession succession)
-    {
-        var cause = succession.Successor is { } name
-            ? $"RaftCluster {name} has been promoted in place of this cluster."
-            : "A cluster with this name was frozen for the promotion of its standby, and was not released.";
-        return $"{cause} No pod starts, because both would accept writes. Remove this manifest, also from Git. To fail back, delete the "
-            + "PVCs of this cluster, and create it with spec.bootstrap.follow for its successor. Only if the successor does not serve "
-            + $"your applications, run: {Approval(view, succession)}";
-    }
+        SuccessionRule.FindObstacle(view) is { } succession ? new(false, Replaced, succession.DescribeBlock(view)) : null;
 
     /// <summary>Returns the condition SecondWriter, or null.</summary>
     public static Finding? CreateWarning(ClusterView view)
@@ -36,7 +25,7 @@ internal static class SuccessionReport
                 true, Replaced,
                 $"RaftCluster {succession.Successor} has been promoted in place of this cluster, which accepts writes too. Park or delete "
                 + "the one that your applications must not use, also in Git. After a drill, delete the promoted cluster with its PVCs. "
-                + $"To keep both, run: {Approval(view, succession)}");
+                + $"To keep both, run: {succession.DescribeApproval(view)}");
         }
 
         return view is { WatchesOldSource: true, Observation.Bootstrap.IsOldSourceWritable: true }
@@ -47,8 +36,4 @@ internal static class SuccessionReport
                 + "applications must not use, also in Git. To keep both, remove spec.bootstrap.follow.")
             : null;
     }
-
-    private static string Approval(ClusterView view, Succession succession) =>
-        $"kubectl annotate -n {view.Desired.Names.Namespace} raftcluster {view.Desired.Names.Cluster} --overwrite "
-        + $"{Labels.ApproveStart}={SourceRecord.Format(succession.At)}";
 }

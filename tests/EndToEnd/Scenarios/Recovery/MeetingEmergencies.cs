@@ -5,7 +5,7 @@ using Raft.EndToEnd.Tests.Environment;
 
 namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 
-/// <summary>Does what <c>status</c> says in states that the operator must not resolve by itself.</summary>
+/// <summary>Follows the advice of <c>status</c> in states that the operator must not resolve by itself.</summary>
 [Trait("Duration", "long")]
 public sealed class MeetingEmergencies(SampleCluster shared) : RecoveryScenario(shared)
 {

@@ -83,7 +83,7 @@ internal sealed partial class LimitLoad : IAsyncDisposable
         return null;
     }
 
-    /// <summary>Starts rounds of calls whose responses nobody reads, until one names a limit.</summary>
+    /// <summary>Starts rounds of calls whose responses stay unread, until one names a limit.</summary>
     public async Task<Refusal?> FloodAsync(string method, IMessage request, string? timeout = null)
     {
         await _preparing;

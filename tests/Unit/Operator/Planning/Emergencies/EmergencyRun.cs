@@ -14,8 +14,8 @@ namespace Raft.Operator.Planning.Tests.Emergencies;
 internal sealed record EmergencyOutcome(List<string> Reasons, bool HasStopped, bool MayLoseWrites);
 
 /// <summary>
-/// Gives each member a fault, and lets the operator work. Whenever it has stopped, a person reads <c>status</c>, and does what that says
-/// and nothing else. A cluster that serves must keep serving, and must return with all writes that an intact copy holds.
+/// Gives each member a fault, and lets the operator work. Whenever it has stopped, a person reads <c>status</c>, and follows only its
+/// advice. A cluster that serves must keep serving, and must return with all writes that an intact copy holds.
 /// </summary>
 internal sealed class EmergencyRun
 {
@@ -69,7 +69,7 @@ internal sealed class EmergencyRun
         }
     }
 
-    /// <summary>The corruption check comes first, because nobody can act on corruption that no comparison has shown.</summary>
+    /// <summary>The corruption check comes first, because the operator cannot act on corruption that no comparison has shown.</summary>
     private void Inject(IReadOnlyList<MemberFault> faults, int leader)
     {
         if (_run.Raft.Voters.FirstOrDefault(voter => voter.Ordinal == leader) is { } first)

@@ -2,7 +2,6 @@
 
 using System.Collections.Concurrent;
 using Raft.Operator.Api;
-using Raft.Tests;
 
 namespace Raft.Operator.Planning.Tests.Emergencies;
 
@@ -20,7 +19,10 @@ public sealed class EmergencyTests
     [Fact]
     public void Every_combination_of_faults_in_three_members_has_a_way_out()
     {
-        var all = (from one in Kinds from two in Kinds from three in Kinds from leader in Enumerable.Range(0, 3)
+        var all = (from one in Kinds
+                   from two in Kinds
+                   from three in Kinds
+                   from leader in Enumerable.Range(0, 3)
                    select (Kinds: new[] { one, two, three }, Leader: leader)).ToArray();
         new Random(1).Shuffle(all);
         RunAll(all.Take(RandomCases.IsFullRun ? all.Length : RandomCases.Scale(2_000)), (each, seed) =>

@@ -39,7 +39,7 @@ internal sealed record MemberFault(string Name, string Kind, Action<OperatorSimu
 
     public static MemberFault Named(string name) => All.Single(fault => fault.Name == name);
 
-    /// <summary>Does what a person or the infrastructure can do for a member. Returns false if there is nothing.</summary>
+    /// <summary>Repairs a member's node, volume or settings. Returns false if none of them is at fault.</summary>
     public static bool Repair(OperatorSimulation run, int ordinal)
     {
         if (run.Kubernetes.Pods.GetValueOrDefault(ordinal) is { NodeLost: true } pod)

@@ -33,7 +33,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
     public ClusterId? Id { get; private set; }
     public List<GroupMember> Members { get; } = [];
 
-    /// <summary>The members with a CORRUPT alarm. <see cref="MemberId.None"/> stands for an unknown one.</summary>
+    /// <summary>The members with a CORRUPT alarm. <see cref="MemberId.None"/> means an unknown one.</summary>
     public HashSet<MemberId> Corrupt { get; } = [];
     public MemberId? LeaderId { get; private set; }
     public ulong Committed { get; private set; } = 20000;
@@ -111,7 +111,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
 
     private bool TurnsClientsAway(Pod pod) => pod.Claim?.Disk is { } disk && disk.Member != LeaderId && disk.Ailment.PreventsServing();
 
-    /// <summary>A damaged member exits once intact ones have a quorum. It never starts again, whatever has stopped it.</summary>
+    /// <summary>A damaged member exits once intact ones have a quorum. After any stop, it never starts again.</summary>
     private void StopDamagedMembers()
     {
         foreach (var claim in kubernetes.Claims.Values.Where(claim => claim.Disk.Ailment == Ailment.DamagedStore))
