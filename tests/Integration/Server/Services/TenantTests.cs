@@ -33,7 +33,7 @@ public sealed class TenantTests
         Assert.Matches(@"(?m)^127.0.0.1 +Watch +/a/pods/ .* 3 +-$", await RunAsync(cluster, "top"));
         watches.ForEach(watch => watch.Dispose());
         await Until.TrueAsync("the watches have ended", async () =>
-            (await RunAsync(cluster, "top", "--by", "client")).Split("\n\n")[0][^1] == '0');
+            (await RunAsync(cluster, "top", "--by", "client")).Split("\n\n")[0].TrimEnd('-', ' ')[^1] == '0');
         await RunAsync(cluster, "quota", "/a/", "--remove");
         await PutAsync(cluster, 2, "/a/pods/2");
     }
