@@ -193,6 +193,36 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     }
 
     [Fact]
+    public async Task Upgrading_the_operator_after_a_promotion_restarts_and_blocks_neither_cluster()
+    {
+        await Environment.Operator.InstallReleasedAsync(Seventh, isFirstRelease: false);
+        var standby = Track("standby");
+        await Sample.CreateAsync(1);
+        await Kubernetes.ApplyAsync($$"""
+            {{standby.Manifest(1)}}
+              bootstrap: {follow: {endpoints: ["https://sample-client:2379"], tlsSecretRef: {name: sample-client-tls} } }
+            """);
+        await Resource(standby).WaitAsync("the comparison", status => (bool?)status["standby"]?["compared"] == true);
+        await Resource(standby).WaitForConditionAsync("Ready");
+        await standby.PluginAsync("promote", "--yes");
+        await Resource(Sample).WaitForConditionAsync("Following", "False", "Frozen");
+        var before = await ListObjectsAsync();
+
+        await Environment.Operator.InstallAsync();
+        await Sample.KubectlAsync("wait", "--for=create", "secret/sample-freeze-record", "--timeout=2m");
+        await Until.TrueAsync("the promotion is recorded", Timeout, async () =>
+            (await standby.KubectlAsync("get", "pvc/data-standby-0", "-o=yaml")).Contains("source: sample/", StringComparison.Ordinal));
+
+        await standby.PluginAsync("put", "after", "1");
+        await Task.WhenAll(Resource(standby).WaitForConditionAsync("Ready"), Resource(Sample).WaitForConditionAsync("Ready"));
+        Assert.Equal(before, await ListObjectsAsync());
+
+        Task<string> ListObjectsAsync() => standby.KubectlAsync(
+            "get", "pods,statefulsets", "--selector=raft.io/cluster in (sample,standby)",
+            "-o=custom-columns=:metadata.uid,:metadata.generation");
+    }
+
+    [Fact]
     public async Task A_canary_that_does_not_start_or_has_different_data_stops_the_rollout()
     {
         await Sample.CreateAsync(3, Second);
