@@ -12,7 +12,11 @@ internal static class ScaleOutRule
 {
     public static Step? Decide(ClusterView view)
     {
-        var replicas = view.Size;
+        if (view.Deferred.FirstDue(FreeQuota(view)) is { } shrink)
+            return shrink;
+
+        // Further pods would compete with a missing one for a quota.
+        var replicas = FindMissingPod(view) is null ? view.Size : Math.Min(view.Size, view.StatefulSetReplicas);
         if (view.StatefulSetReplicas < replicas && view.Observation.StatefulSet is { } statefulSet)
         {
             if (view.Observation.ForeignClaims is [var foreign, ..])
@@ -37,6 +41,24 @@ internal static class ScaleOutRule
     public static Step? Wait(ClusterView view) => view.Replicas < view.Desired.Replicas
         ? new Step.Wait("the new members wait until the existing ones are updated", RequeueIntervals.Medium)
         : null;
+
+    private static MemberSlot? FindMissingPod(ClusterView view) =>
+        view.Slots.FirstOrDefault(slot => slot is { Pod: null, Member: null } && slot.Ordinal < view.StatefulSetReplicas);
+
+    /// <summary>
+    /// Kubernetes creates the new pods in any order, so a later one can use up a quota. It could not join, because members leave no gap.
+    /// </summary>
+    private static Step.ScaleStatefulSet? FreeQuota(ClusterView view)
+    {
+        if (FindMissingPod(view) is not { Warning: not null } missing || view.Observation.StatefulSet is not { } statefulSet)
+            return null;
+        var later = view.Slots.Where(slot => slot.Ordinal > missing.Ordinal && slot.Ordinal < view.StatefulSetReplicas).ToList();
+        return later.Exists(slot => slot.AwaitsIdentity && view.Growth.WouldLeaveGap(slot))
+            && later.TrueForAll(slot => slot.Member is null && (slot.Pod is null || slot.IsUninitialized(view.Desired.Uid)))
+                ? new($"withdrawing the pods after {missing.Name}, so that it can be created first",
+                    statefulSet.Metadata.Name, statefulSet.Metadata.Uid, missing.Ordinal + 1)
+                : null;
+    }
 
     private static Step? AddLearner(ClusterView view, int replicas)
     {

@@ -16,6 +16,22 @@ public sealed class ScalingTests
     }
 
     [Fact]
+    public void A_quota_for_one_more_pod_adds_one_member_even_if_the_last_pod_was_created_first()
+    {
+        var run = new Simulated.OperatorSimulation(seed: 0, TestResources.Cluster());
+        run.Settle();
+        run.Kubernetes.PodsMax = 4;
+
+        run.ChangeSpec(spec => spec.Replicas = 7);
+        run.RunUntil(() => run.Kubernetes.Pods.Count == 4);
+        Assert.NotEqual(3, run.Kubernetes.Pods.Keys.Last());
+        run.RunUntil(() => run.Raft.Voters.Count() == 4);
+
+        run.Kubernetes.PodsMax = null;
+        run.Settle();
+    }
+
+    [Fact]
     public void Removes_a_learner_that_is_no_longer_needed()
     {
         var builder = Cluster(3).WithMember(3, learner: true, started: false);

@@ -157,6 +157,9 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
     /// <summary>Whether pods remain unscheduled, because no volume is available for their PVCs.</summary>
     public bool LacksVolumes { get; set; }
 
+    /// <summary>A quota on pods. The controller then creates the last pod first, which is the worst order.</summary>
+    public int? PodsMax { get; set; }
+
     /// <summary>Removes the objects that the cluster does not own.</summary>
     public void RemoveForeignObjects() => Objects.RemoveAll(existing => existing.Metadata.OwnerReferences is null);
 
@@ -197,9 +200,9 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
 
     private void RunController(V1StatefulSet statefulSet)
     {
-        for (var ordinal = 0; ordinal < Replicas; ordinal++)
+        foreach (var ordinal in Enumerable.Range(0, Replicas).OrderBy(ordinal => PodsMax is null ? ordinal : -ordinal))
         {
-            if (Pods.ContainsKey(ordinal) || random.Next(4) == 0)
+            if (Pods.ContainsKey(ordinal) || Pods.Count >= PodsMax || random.Next(4) == 0)
                 continue;
             if (!Claims.ContainsKey(ordinal))
             {

@@ -137,7 +137,9 @@ internal sealed class OperatorSimulation
             Comparison = Kubernetes.Now - _comparison?.StartedAt >= HashDuration ? _comparison! with { Verdict = Verdict } : _comparison,
             VolumeTrial = RecordedProgress.Of(Cluster).HasMoveBegun ? _trial : new(),
             Warnings = pods.Where(pod => Kubernetes.Claims.GetValueOrDefault(pod.Ordinal)?.CanBind == false)
-                .ToImmutableDictionary(pod => pod.Ordinal, _ => "check the storage class"),
+                .ToImmutableDictionary(pod => pod.Ordinal, _ => "check the storage class")
+                .SetItems(Enumerable.Range(0, Kubernetes.Pods.Count >= Kubernetes.PodsMax ? Kubernetes.Replicas : 0)
+                    .Except(Kubernetes.Pods.Keys).Select(ordinal => KeyValuePair.Create(ordinal, "exceeded quota"))),
             Nodes = [.. Kubernetes.Scheduler.Nodes.Select(node => node.View())],
             FreshIdentity = new FreshIdentity(new ClusterId((ulong)Random.NextInt64(1, long.MaxValue)), NextMemberId()),
         };
