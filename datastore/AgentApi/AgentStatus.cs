@@ -18,6 +18,9 @@ public sealed record AgentStatus : AgentMessage
 
     /// <summary>Set by <see cref="OldSourceTask"/>.</summary>
     public bool? IsOldSourceWritable { get; init; }
+
+    /// <summary>Set by <see cref="OldSourceTask"/> if the former source is running, but the agent cannot read it.</summary>
+    public string? OldSourceRefusal { get; init; }
 }
 
 public enum ArchiverState

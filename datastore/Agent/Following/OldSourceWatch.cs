@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Grpc.Core;
 using Raft.Agent.Members;
 using Raft.AgentApi;
+using Raft.Client;
 
 namespace Raft.Agent.Following;
 
@@ -16,26 +18,31 @@ internal static class OldSourceWatch
         using var source = new SourceCluster(task.Follow.Source.OpenAll(task.Follow.SourceUserDirectory, time));
         for (var wasWritable = false; ; await Task.Delay(Interval, time, stop))
         {
-            var isWritable = await IsWritableAsync(source, task.ClusterId, stop);
-            if (isWritable && !wasWritable)
+            var status = await CheckAsync(source, task.ClusterId, stop);
+            if (status.IsOldSourceWritable == true && !wasWritable)
                 logger.LogWarning("The former source accepts writes, although its standby has been promoted by force");
-            report(new() { IsOldSourceWritable = wasWritable = isWritable });
+            wasWritable = status.IsOldSourceWritable == true;
+            report(status);
         }
     }
 
-    private static async Task<bool> IsWritableAsync(SourceCluster source, ulong promoted, CancellationToken stop)
+    private static async Task<AgentStatus> CheckAsync(SourceCluster source, ulong promoted, CancellationToken stop)
     {
         try
         {
             // The read is linearizable, so it proves a quorum. A CORRUPT alarm freezes etcd.
             var state = await source.ReadAsync(stop);
-            return state.Header.ClusterId != promoted && (state.Own?.State.Serves
-                ?? !(await source.ReadMemberStatusAsync(stop)).Errors.Any(error => error.Contains("CORRUPT", StringComparison.Ordinal)));
+            var serves = state.Own?.State.Serves
+                ?? !(await source.ReadMemberStatusAsync(stop)).Errors.Any(error => error.Contains("CORRUPT", StringComparison.Ordinal));
+            return new() { IsOldSourceWritable = serves && state.Header.ClusterId != promoted };
         }
-        catch (Exception) when (!stop.IsCancellationRequested)
+        catch (Exception error) when (!stop.IsCancellationRequested)
         {
-            // The source is expected to be gone, and its Secret too.
-            return false;
+            // The source is expected to be gone. One that was created again has other certificates and users.
+            var refusals = error is RpcException failure && failure.IsDenied()
+                ? ["the source rejects the agent's login"]
+                : await Task.WhenAll(source.Members.Members.Select(member => SourceHandshake.FindRefusalAsync(member, stop)));
+            return new() { IsOldSourceWritable = false, OldSourceRefusal = refusals.FirstOrDefault(cause => cause is not null) };
         }
     }
 }

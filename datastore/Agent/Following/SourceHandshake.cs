@@ -71,7 +71,7 @@ internal static class SourceHandshake
     public static string? WarnOfExpiry(MemberChannel member, DateTimeOffset now) =>
         member.Url.Scheme == Uri.UriSchemeHttps && Read(member).Tls.ClientCertificateContext?.TargetCertificate is { } own
         && own.NotAfter - now < (own.NotAfter - own.NotBefore) / 6
-            ? $"{FollowTask.ExpiryWarning}{own.NotAfter.ToUniversalTime():u} ({own.Subject}); replace it before the standby stops following"
+            ? $"{FollowTask.ExpiryWarning}{own.NotAfter.ToUniversalTime():u} ({own.Subject}); replace it, or new connections will fail"
             : null;
 
     private static (SslClientAuthenticationOptions Tls, string? Problem) Read(MemberChannel member)
@@ -92,6 +92,7 @@ internal static class SourceHandshake
             null => $"it closes the connection, probably because the agent has no certificate ({error.GetBaseException().Message})",
             var own when own.NotAfter < DateTime.Now =>
                 $"the agent's certificate ({own.Subject}) has expired at {own.NotAfter.ToUniversalTime():u}",
-            var own => $"it rejects the agent's certificate ({own.Subject}, issued by {own.Issuer}); its log has the reason",
+            var own => "it, or a proxy, closes the connection after the handshake, probably because it rejects the agent's certificate "
+                + $"({own.Subject}, issued by {own.Issuer})",
         };
 }

@@ -80,7 +80,7 @@ internal sealed class RecoveryObserver(
             ? await agents.FindDeploymentAsync(cluster, name, cancellationToken).ConfigureAwait(false)
             : agents.ListDeployments(cluster).FirstOrDefault(deployment => deployment.Name == name);
         var status = wasForced ? await progress.ReadAsync(agent?.PodIp, cancellationToken).ConfigureAwait(false) : null;
-        return view with { Image = settings.Image, FollowAgent = agent, IsOldSourceWritable = status?.IsOldSourceWritable == true };
+        return view with { Image = settings.Image, FollowAgent = agent, OldSource = status };
     }
 
     private async Task<BootstrapView> ReadMirrorAsync(RaftCluster cluster, CancellationToken cancellationToken)

@@ -34,8 +34,7 @@ internal sealed class SuccessionReader
             where candidate.Key.Namespace == names.Namespace
             let claim = _claims.Find(candidate.Key)
             where claim is { Metadata.DeletionTimestamp: null } && claim.GetLabel(Labels.Cluster) != names.Cluster
-            let source = ReadPromotion(claim)
-            where source is not null
+            from source in ListReplaced(claim)
             select new PromotedCluster(claim.GetLabel(Labels.Cluster), source)).Distinct(),
     ];
 
@@ -44,12 +43,12 @@ internal sealed class SuccessionReader
             ? new(record.Uid(), PodView.Utc(record.CreationTimestamp()) ?? default)
             : null;
 
-    private static SourceRecord? ReadPromotion(V1PersistentVolumeClaim claim) =>
-        SourceRecord.Parse(claim.GetAnnotation(Labels.Source)) is { PromotedAt: not null } record ? record : null;
+    private static IEnumerable<SourceRecord> ListReplaced(V1PersistentVolumeClaim claim) =>
+        SourceRecord.Parse(claim.GetAnnotation(Labels.Source))?.ListReplaced() ?? [];
 
     private void Note(V1PersistentVolumeClaim claim)
     {
-        if (ReadPromotion(claim) is not null)
+        if (ListReplaced(claim).Any())
             _candidates[ObjectKey.Of(claim)] = true;
     }
 }

@@ -26,8 +26,8 @@ internal sealed record BootstrapView
     /// <summary>The agent of a standby.</summary>
     public AgentDeploymentView? FollowAgent { get; init; }
 
-    /// <summary>Whether that agent has found a cluster that accepts writes at the endpoints of the former source.</summary>
-    public bool IsOldSourceWritable { get; init; }
+    /// <summary>That agent's report about the former source, after a forced promotion.</summary>
+    public AgentStatus? OldSource { get; init; }
 
     /// <summary>The progress of the running Job or mirror, or null if the agent did not respond.</summary>
     public AgentStatus? Progress { get; init; }

@@ -9,9 +9,12 @@ namespace Raft.Operator.Planning.Observation;
 /// <param name="PromotedAt">Null while the standby follows.</param>
 internal sealed record SourceRecord(string Name, ClusterId ClusterId, DateTimeOffset? PromotedAt = null, bool WasForced = false)
 {
-    public static SourceRecord? Parse(string? text) =>
-        text?.Split('/') is [var name, var id, var time, var kind] && Planning.ClusterId.Parse(id) is { } cluster
-            ? new(name, cluster, ParseTime(time), kind == "forced")
+    /// <summary>The records of the clusters that the source has replaced, separated by commas.</summary>
+    public string? Earlier { get; init; }
+
+    public static SourceRecord? Parse(string? text) => text?.Split(',', 2) is [var own, .. var rest]
+        && own.Split('/') is [var name, var id, var time, var kind] && Planning.ClusterId.Parse(id) is { } cluster
+            ? new(name, cluster, ParseTime(time), kind == "forced") { Earlier = rest.FirstOrDefault() }
             : null;
 
     public static DateTimeOffset? ParseTime(string? text) =>
@@ -21,7 +24,14 @@ internal sealed record SourceRecord(string Name, ClusterId ClusterId, DateTimeOf
         ? $"{text}Z"
         : "";
 
-    public override string ToString() => $"{Name}/{ClusterId}/{Format(PromotedAt)}/{(WasForced ? "forced" : "")}";
+    /// <summary>Returns a record for each cluster in whose place this one serves. A standby has none.</summary>
+    public IEnumerable<SourceRecord> ListReplaced() => PromotedAt is null
+        ? []
+        : (Earlier?.Split(',') ?? []).Select(Parse).Append(this with { Earlier = null }).OfType<SourceRecord>()
+            .Where(record => record.PromotedAt is not null);
+
+    public override string ToString() =>
+        $"{Name}/{ClusterId}/{Format(PromotedAt)}/{(WasForced ? "forced" : "")}{(Earlier is null ? "" : $",{Earlier}")}";
 }
 
 /// <summary>The <see cref="SourceRecord"/> of another RaftCluster in the namespace, which may exist only as PVCs.</summary>

@@ -43,7 +43,7 @@ internal static class SuccessionRule
     private static Succession? FindLatest(ClusterView view, FreezeRecord? freeze)
     {
         var successions = view.Observation.Promoted.Where(other => IsThisCluster(view, other.Source))
-            .Select(other => new Succession(other.Name, other.Source.PromotedAt!.Value)).ToList();
+            .Select(other => new Succession(other.Name, other.Source.PromotedAt!.Value, other.Source.WasForced)).ToList();
         if (freeze is not null)
             successions.Add(new(Successor: null, freeze.CreatedAt));
         if (successions.Count == 0)
@@ -54,7 +54,7 @@ internal static class SuccessionRule
         var promotion = view.Standby?.Source?.PromotedAt ?? FindSource(view)?.PromotedAt;
         var open = successions.Where(one => !(one.At <= promotion || (one.At <= approval && approval <= view.Now)))
             .OrderBy(one => one.At).ToList();
-        return open is [.., var latest] ? latest with { Successor = open.FindLast(one => one.Successor is not null)?.Successor } : null;
+        return open is [.., var latest] ? (open.FindLast(one => one.Successor is not null) ?? latest) with { At = latest.At } : null;
     }
 
     private static bool IsThisCluster(ClusterView view, SourceRecord source) => source.Name == view.Desired.Names.Cluster
@@ -98,9 +98,11 @@ internal static class SuccessionRule
 
     private static SourceRecord? DescribeSource(ClusterView view)
     {
-        // A frozen cluster has been replaced itself, so its own promotion must not become new evidence.
+        // A frozen cluster has been replaced itself, so its own promotion must not become new evidence. A failback ends that evidence.
         var (recorded, standby) = (FindSource(view), view.Standby!);
-        if (recorded?.PromotedAt is not null || standby.Status.Phase == StandbyPhases.Frozen || standby.Source is not { } source)
+        if (standby.Status.Phase == StandbyPhases.Frozen)
+            return recorded is not null && FindSuccessor(view)?.Successor == recorded.Name ? recorded with { PromotedAt = null } : recorded;
+        if (recorded?.PromotedAt is not null || standby.Source is not { } source)
             return recorded;
 
         // The endpoints may be removed or wrong by the time of a forced promotion, so they count only while the standby follows them.
@@ -109,6 +111,10 @@ internal static class SuccessionRule
             ? StandbyRecordRule.HasFollowedSource(view)
             : endpoints is not null && standby.Status is { Phase: StandbyPhases.Following, SourceResponds: true };
         var name = isCurrent ? endpoints?.Select(view.Desired.Names.FindCluster).FirstOrDefault(one => one is not null) : recorded?.Name;
-        return source with { Name = name ?? "" };
+
+        // The source's volumes will be deleted, and with them the records of the clusters that it has replaced.
+        var earlier = view.Observation.Promoted.Where(other => other.Name == name && other.Source.Name != view.Desired.Names.Cluster)
+            .Select(other => $"{other.Source}").Union(recorded?.Earlier?.Split(',') ?? []).Order(StringComparer.Ordinal);
+        return source with { Name = name ?? "", Earlier = string.Join(',', earlier) is [_, ..] list ? list : null };
     }
 }

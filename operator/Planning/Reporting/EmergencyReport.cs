@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Operator.Api;
 using Raft.Operator.Planning.Recovery;
 using Raft.Operator.Planning.Rules;
 
@@ -21,7 +22,15 @@ internal static class EmergencyReport
     /// <summary>Returns the condition RepairBlocked, or null if the operator needs no such decision.</summary>
     public static Finding? Create(ClusterView view)
     {
-        if (!view.Bootstrapped || view.IsParked || Dependencies.IsRecovering(view))
+        if (view.IsParked)
+        {
+            const string Next = "No member had intact data when the cluster was parked. Continue with the guide \"Salvage data if no "
+                + "member starts\", which can lose the latest writes.";
+            var earlier = Finding.Read(view.Status.Conditions, ConditionTypes.RepairBlocked);
+            return earlier is { Reason: NoIntactMember } ? earlier with { Message = Next } : null;
+        }
+
+        if (!view.Bootstrapped || Dependencies.IsRecovering(view))
             return null;
         if (view.CorruptMembers.Contains(null))
             return new(true, DataDiffers, DescribeComparison(view));

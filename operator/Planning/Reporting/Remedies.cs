@@ -23,6 +23,7 @@ internal static class Remedies
         [(ConditionTypes.BootstrapFailed, "True")] = "correct spec.bootstrap or the store",
         [(ConditionTypes.RepairBlocked, "True")] = FollowMessage,
         [(ConditionTypes.SecondWriter, "True")] = FollowMessage,
+        [(ConditionTypes.SecondWriter, "Unknown")] = FollowMessage,
         [(ConditionTypes.CertificateExpiring, "True")] = "copy the source's current Secret to the one in spec.bootstrap.follow",
         [(ConditionTypes.OpenAccess, "True")] = FollowMessage,
         [(ConditionTypes.VolumeDeleting, "True")] = FollowMessage,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Recovery;
 
 namespace Raft.Operator.Planning.Reporting;
@@ -25,15 +26,20 @@ internal static class SuccessionReport
                 true, Replaced,
                 $"RaftCluster {succession.Successor} has been promoted in place of this cluster, which accepts writes too. Park or delete "
                 + "the one that your applications must not use, also in Git. After a drill, delete the promoted cluster with its PVCs. "
-                + $"To keep both, run: {succession.DescribeApproval(view)}");
+                + $"To end this warning while those PVCs exist, run: {succession.DescribeApproval(view)}");
         }
 
-        return view is { WatchesOldSource: true, Observation.Bootstrap.IsOldSourceWritable: true }
-            ? new(
-                true, "SourceWritable",
-                "This cluster was promoted by force, but a cluster at "
-                + $"{string.Join(", ", view.Desired.Cluster.Spec.Bootstrap!.Follow!.Endpoints)} accepts writes too. Stop the one that your "
-                + "applications must not use, also in Git. To keep both, remove spec.bootstrap.follow.")
-            : null;
+        if (!view.WatchesOldSource || view.Observation.Bootstrap.OldSource is not { } report)
+            return null;
+        var found = "This cluster was promoted by force, but a cluster at "
+            + string.Join(", ", view.Desired.Cluster.Spec.Bootstrap!.Follow!.Endpoints);
+        const string Remedy = "Stop the one that your applications must not use, also in Git. To keep both, remove spec.bootstrap.follow.";
+        return report switch
+        {
+            { IsOldSourceWritable: true } => new(true, "SourceWritable", $"{found} accepts writes too. {Remedy}"),
+            { OldSourceRefusal: { } cause } =>
+                new(null, "SourceUnverified", $"{found} may accept writes too ({PodTrouble.Shorten(cause)}). If it does: {Remedy}"),
+            _ => null,
+        };
     }
 }

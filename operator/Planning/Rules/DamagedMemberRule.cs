@@ -40,9 +40,7 @@ internal static class DamagedMemberRule
             _ when view.CanRemove(only) => "it is still running",
             _ => "too few other members are healthy",
         }, RequeueIntervals.Short),
-        _ => new Step.Wait(
-            $"several members have damaged data; annotate the pod to replace with {Labels.Replace}=true: {Describe(view)}",
-            RequeueIntervals.Long),
+        _ => new Step.Wait($"several members have damaged data, so a user must choose the repair: {Describe(view)}", RequeueIntervals.Long),
     };
 
     /// <summary>

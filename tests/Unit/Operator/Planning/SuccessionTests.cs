@@ -65,7 +65,8 @@ public sealed class SuccessionTests
         run.Run(900);
 
         Assert.Empty(run.Kubernetes.Pods);
-        Assert.Matches("^RaftCluster other has been promoted", Read(run, ConditionTypes.Stalled)?.Message);
+        Assert.Matches(
+            "^RaftCluster other has been promoted.*drill.*only copy.*delete the PVCs", Read(run, ConditionTypes.Stalled)?.Message);
         Assert.Equal("Replaced", Assert.Single(Remedies.FindProblems(run.Cluster.Status).DistinctBy(problem => problem.Message)).Reason);
         Approve(run, ConditionTypes.Stalled);
         run.Settle();
@@ -114,6 +115,33 @@ public sealed class SuccessionTests
         run.Settle();
 
         Assert.Equal((Phases.Running, null), (run.Cluster.Status.Phase, Read(run, ConditionTypes.SecondWriter)));
+    }
+
+    [Fact]
+    public void A_failback_ends_the_record_of_the_cluster_that_it_has_frozen()
+    {
+        var run = Settle(Follow);
+        Promote(run, PromotionAction.Begin);
+
+        run.Standby.SetFrozen(true);
+        Replace(run);
+        run.Settle();
+
+        Assert.Empty(run.Kubernetes.Claims.Values.SelectMany(claim => claim.Source!.ListReplaced()));
+    }
+
+    [Fact]
+    public void A_promoted_cluster_keeps_the_records_of_its_source()
+    {
+        var run = Create(Follow);
+        run.Promoted.Add(new("other", new("first", new(7), run.Kubernetes.Now, WasForced: true)));
+        run.Settle();
+        Assert.Empty(run.Kubernetes.Claims[0].Source!.ListReplaced());
+
+        run.Promoted.Clear();
+        Promote(run, PromotionAction.Begin);
+
+        Assert.Equal(["first", "other"], run.Kubernetes.Claims[0].Source!.ListReplaced().Select(record => record.Name));
     }
 
     [Fact]
@@ -166,6 +194,9 @@ public sealed class SuccessionTests
         run.Standby.IsSourceRunning = true;
         run.Settle();
         Assert.Equal("SourceWritable", Read(run, ConditionTypes.SecondWriter)?.Reason);
+
+        run.Standby.IsStalled = true;
+        Assert.Equal("SourceUnverified", Assert.Single(Remedies.FindProblems(run.Plan().Status)).Reason);
 
         run.ChangeSpec(spec => spec.Bootstrap = null);
         run.Settle();

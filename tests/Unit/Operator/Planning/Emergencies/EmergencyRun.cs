@@ -188,6 +188,7 @@ internal sealed class EmergencyRun
         var volumes = _run.Kubernetes.Claims.Values.Where(claim => claim.Disk.LastLogTerm > 0).ToList();
         _run.ChangeSpec(spec => spec.Hibernated = true);
         _run.RunUntil(() => _run.Kubernetes.Pods.Values.All(pod => pod.NodeLost));
+        Assert.Contains("Salvage", Remedies.FindProblems(_run.Plan().Status).First().Message);
         Assert.NotEmpty(volumes);
         Assert.All(volumes, claim => Assert.False(claim.Terminating));
         return false;

@@ -126,7 +126,7 @@ internal sealed class OperatorSimulation
             Volumes = live ? _volumeCache.Current : _volumeCache.Read(),
             Probes = pods.ToImmutableDictionary(pod => pod.Name, Probe),
             Members = members,
-            Bootstrap = Agent.Observe() with { FollowAgent = Standby.Deployment, IsOldSourceWritable = Standby.IsOldSourceWritable },
+            Bootstrap = Agent.Observe() with { FollowAgent = Standby.Deployment, OldSource = Standby.OldSource },
             Promoted = [.. Promoted],
             Freeze = Standby.Freeze,
             Outages = Kubernetes.Pods.Values.Where(pod => pod.NodeDownSince is not null)

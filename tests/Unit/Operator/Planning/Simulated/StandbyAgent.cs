@@ -24,7 +24,10 @@ internal sealed class StandbyAgent(OperatorSimulation run)
 
     public FreezeRecord? Freeze { get; private set; }
 
-    public bool IsOldSourceWritable => _wasForced && IsSourceRunning && Deployment is not null;
+    /// <summary>The source rejects the certificate of a stalled agent.</summary>
+    public AgentApi.AgentStatus? OldSource => _wasForced && IsSourceRunning && Deployment is not null
+        ? new() { IsOldSourceWritable = !IsStalled, OldSourceRefusal = IsStalled ? "it rejects the certificate" : null }
+        : null;
 
     public bool IsSourceRunning { get; set; } = true;
 
