@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Operator.Planning.Tests.Simulated;
+
 namespace Raft.Operator.Planning.Tests;
 
 public sealed class ScalingTests
@@ -18,7 +20,7 @@ public sealed class ScalingTests
     [Fact]
     public void A_quota_for_one_more_pod_adds_one_member_even_if_the_last_pod_was_created_first()
     {
-        var run = new Simulated.OperatorSimulation(seed: 0, TestResources.Cluster());
+        var run = new OperatorSimulation(seed: 0, TestResources.Cluster());
         run.Settle();
         run.Kubernetes.PodsMax = 4;
 
