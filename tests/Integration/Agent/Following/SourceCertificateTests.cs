@@ -50,7 +50,7 @@ public sealed class SourceCertificateTests : IDisposable
         await pair.WaitAsync("more than the silence", status => status.NowUnixMs > since + 12_000);
 
         Assert.Contains("rejects the agent's certificate (CN=outdated", (await pair.PromoteAsync(expected: 75, "--force")).Error);
-        await source.Members[0].Process!.DisposeAsync();
+        await source.Members[0].Process!.KillAsync();
         await pair.WaitAsync("silence", static status => !status.State.HasSourceAt(status.NowUnixMs));
         await pair.PromoteAsync("--force");
 
