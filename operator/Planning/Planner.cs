@@ -73,7 +73,7 @@ internal static class Planner
         new("first member", Barrier: static view => Dependencies.Blocks(view, Work.Bootstrap),
         [
             new("stuck pod", StuckPodRule.ReplaceOutdatedPod, Phases.Updating, Dependencies.CanReplacePods),
-            new("volume metadata", SuccessionRule.Record),
+            new("volume metadata", SuccessionRule.Record) { ReadsSecrets = true },
             new("volume metadata", StandbyRecordRule.Decide),
             new("existing data", StandbyRecordRule.AwaitConfirmation),
             new("promotion", StandbyRule.Promote),

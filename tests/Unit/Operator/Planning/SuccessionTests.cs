@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Preview;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Planning.Tests.Pairs;
 using Raft.Operator.Planning.Tests.Simulated;
@@ -162,6 +163,15 @@ public sealed class SuccessionTests
         Assert.NotNull(run.Standby.Freeze);
         Promote(run, PromotionAction.Begin);
         Assert.Null(run.Standby.Freeze);
+    }
+
+    /// <summary>The plugin does not read Secrets, so it does not see the record of the freeze.</summary>
+    [Fact]
+    public void The_preview_of_an_unchanged_frozen_source_has_no_step()
+    {
+        var run = Freeze();
+
+        Assert.Empty(PlanPreview.Create(run.Cluster, run.Observe() with { Freeze = null }, run.Kubernetes.Now).Steps);
     }
 
     [Fact]
