@@ -55,8 +55,7 @@ internal static class PlacementRule
         if (empty is not { AwaitsIdentity: true, Volume.MemberId: null } || empty.Ordinal >= view.Desired.Replicas || !view.Bootstrapped
             || Dependencies.IsRecovering(view))
             return false;
-        var members = view.Slots.Where(slot =>
-            slot.Ordinal < view.Desired.Replicas && slot.Volume?.MemberId is not null && !view.HasStaleVolume(slot)).ToList();
+        var members = ListLastingMembers(view);
         var zones = members.ToLookup(slot => FindNode(view, slot)?.Zone);
         var zone = FindNode(view, empty)?.Zone;
         var spoilsMove = view.Move.IsActive && zone is not null && view.Observation.Nodes.Any(node => node.Zone is not null
@@ -64,6 +63,14 @@ internal static class PlacementRule
         return members.Exists(member => member.Pod?.CreatedAt >= empty.Pod!.CreatedAt
             && (member.Pod.Node is null ? member.IsStuckAt(view.Now) : spoilsMove && zones[zone].Contains(member)));
     }
+
+    /// <summary>
+    /// Returns a member whose pod is about to get a node, if a move needs that node to judge the empty pod (see <see cref="IsMisplaced"/>).
+    /// </summary>
+    public static MemberSlot? FindUnplaced(ClusterView view, MemberSlot empty) =>
+        view.Move.IsActive && empty.Ordinal < view.Desired.Replicas
+            ? ListLastingMembers(view).Find(member => member.Pod?.Node is null && !member.IsStuckAt(view.Now))
+            : null;
 
     /// <summary>Returns the start of the current round of restarts, or null once the members are spread.</summary>
     public static DateTime? FindRoundStart(ClusterView view, bool restartsMember)
@@ -73,6 +80,9 @@ internal static class PlacementRule
             return now.AddSeconds(-1); // creation times have whole seconds
         return view.Progress.AwaitsFreeNode ? previous : null;
     }
+
+    private static List<MemberSlot> ListLastingMembers(ClusterView view) => view.Slots
+        .Where(slot => slot.Ordinal < view.Desired.Replicas && slot.Volume?.MemberId is not null && !view.HasStaleVolume(slot)).ToList();
 
     private static ILookup<string?, MemberSlot> Group(ClusterView view, bool isZone) =>
         view.Slots.Where(slot => slot.IsVoter).ToLookup(slot => isZone ? FindNode(view, slot)?.Zone : slot.Pod?.Node);

@@ -72,6 +72,9 @@ internal static class ScaleOutRule
                 $"{vacant[0].Name} cannot become a member yet: {DescribeProblem(vacant[0], view)}", RequeueIntervals.Short);
         }
 
+        if (PlacementRule.FindUnplaced(view, ready) is { } unplaced)
+            return new Step.Wait($"{ready.Name} cannot become a member yet: {unplaced.Name} has no node", RequeueIntervals.Short);
+
         var peerUrl = view.Desired.Names.PeerUrl(ready.Name, view.Desired.Cluster.Spec.Tls.Enabled);
         return new Step.AddLearner($"adding {ready.Name} as a learner", ready.Name, peerUrl, volume.Name, volume.Uid);
     }

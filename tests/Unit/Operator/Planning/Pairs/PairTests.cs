@@ -59,6 +59,13 @@ public sealed class PairTests(ITestOutputHelper output)
         from seed in Enumerable.Range(0, 4)
         select new Case(NodePool.All[pool], ClusterOperation.Named(first), step, ClusterOperation.Named(second), Reverted.Neither, seed));
 
+    /// <summary>After the wake, the pod with the new volume can get its node before a member whose volume is in the same zone.</summary>
+    [Fact]
+    public void A_move_that_is_parked_keeps_the_members_in_separate_zones() => Run(
+        from seed in Enumerable.Range(28_475, 12)
+        select new Case(
+            NodePool.All[1], ClusterOperation.Named("park"), 0, ClusterOperation.Named("delete a PVC"), Reverted.Second, seed, true));
+
     private static int? Read(string name) => int.TryParse(Environment.GetEnvironmentVariable(name), out var value) ? value : null;
 
     private void RunSample(List<Case> cases)
