@@ -31,7 +31,7 @@ internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, 
             throw RpcErrors.NotForLearner(context);
         }
 
-        if (context.RequiresLeader() && !member.WorksWithLeader)
+        if (context.RequiresLeader() && (member.Health.LacksLeader || member.Health.TurnsClientsAway))
             throw RpcErrors.Create(NodeError.NoLeader);
     }
 

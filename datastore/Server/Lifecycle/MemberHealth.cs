@@ -20,6 +20,9 @@ internal sealed class MemberHealth(Node.Node node, NodeLoop loop, IForwarder pee
     private Dictionary<MemberId, Ailment> _logged = [];
     private volatile Stopwatch? _drain;
 
+    /// <summary>The time since the member has started or lost its leader, or null while it has one.</summary>
+    private volatile Stopwatch? _leaderless = Stopwatch.StartNew();
+
     /// <summary>The time since <see cref="Drain"/>, or null. A leader keeps its clients, so that one member is always ready.</summary>
     public TimeSpan? DrainingFor => _drain?.Elapsed is { } elapsed && elapsed < DrainDuration && !node.Status.IsLeader ? elapsed : null;
 
@@ -30,6 +33,12 @@ internal sealed class MemberHealth(Node.Node node, NodeLoop loop, IForwarder pee
     /// This also ensures that a cluster which commits writes has a ready member.
     /// </summary>
     public bool TurnsClientsAway => IsBlocked || (!node.Status.IsLeader && Ailment.PreventsServing());
+
+    /// <summary>
+    /// Whether the member has had no leader for longer than an election should take. The clients of a leader that has died arrive just
+    /// during the election, and etcd's client ends a watch for good if a member refuses it.
+    /// </summary>
+    public bool LacksLeader => _leaderless?.Elapsed > electionTimeout && node.Status.Consensus.Leader == MemberId.None;
 
     private bool IsBlocked => loop.BlockedFor > BlockedTimeoutsMax * electionTimeout;
 
@@ -47,6 +56,9 @@ internal sealed class MemberHealth(Node.Node node, NodeLoop loop, IForwarder pee
             "it cannot catch up, because its disk or its link is slower than the writes; the leader pauses between snapshots",
         _ => $"it reports the ailment {ailment}",
     };
+
+    /// <summary>Call this from the event loop, after each change of the status.</summary>
+    public void Observe(MemberId leader) => _leaderless = leader == MemberId.None ? _leaderless ?? Stopwatch.StartNew() : null;
 
     /// <summary>Fails the readiness probe for a while, because the member is about to be removed.</summary>
     public void Drain() => _drain = DrainingFor is null ? Stopwatch.StartNew() : _drain;

@@ -124,7 +124,11 @@ internal static class MemberStart
         }
 
         member.Space.Report();
-        loop.Start(node, status => member.Fleet.Observe(status.Applied, status.Last.Index));
+        loop.Start(node, status =>
+        {
+            member.Fleet.Observe(status.Applied, status.Last.Index);
+            member.Health.Observe(status.Leader);
+        });
         MemberTasks.Start(member, options, directory, scans.Reader, time, logger);
         var damage = new DamageResponse(node, store.Damage, transport, failed, time, logger);
         member.Tasks.StartPeriodic("Checking the files", files.RunAsync, LostFileCheck.Interval);

@@ -233,6 +233,29 @@ public sealed class WatchTests
         }
     }
 
+    /// <summary>The long timeout keeps the survivor within its first election for the whole test.</summary>
+    [Fact]
+    public async Task Accepts_a_watch_that_requires_a_leader_during_an_election()
+    {
+        await using var cluster = await LocalCluster.StartAsync(3);
+        await Task.WhenAll(cluster.Members.Select(static member => member.Process!.KillAsync()));
+        var member = cluster.Members[0];
+        cluster.Start(member, options: ["--election-timeout=50000", "--heartbeat-interval=1000"]);
+        var maintenance = new Maintenance.MaintenanceClient(cluster.GetChannel(member));
+        await LocalCluster.WaitUntilAsync(
+            "the member has no leader", member, async () => (await maintenance.StatusAsync(new(), cancellationToken: Stop)).Leader == 0);
+
+        using var watch = new OpenWatch(
+            new Watch.WatchClient(cluster.GetChannel(member)).Watch(new Metadata { { "hasleader", "true" } }));
+        await watch.CreateAsync(new() { Key = Bytes("a") });
+
+        Assert.True((await watch.NextAsync()).Created);
+        cluster.Members[1..].ForEach(cluster.Restart);
+        await cluster.WaitUntilReadyAsync();
+        await new KV.KVClient(cluster.GetChannel(member)).PutAsync(new() { Key = Bytes("a") }, cancellationToken: Stop);
+        Assert.Single((await watch.NextAsync()).Events);
+    }
+
     private static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
 
     private static OpenWatch Open(LocalCluster cluster, LocalMember member) =>
