@@ -21,7 +21,7 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// <summary>Estimated memory per watcher of a single short key, in bytes (measured: 380 bytes).</summary>
     public const int WatcherBytes = 512;
 
-    /// <summary>Estimated memory per idle connection that has served a call, in bytes.</summary>
+    /// <summary>Estimated memory per idle connection that has served a call, in bytes, without the buffers of TLS records.</summary>
     public const int ConnectionBytes = 28 * 1024, TlsConnectionBytes = 60 * 1024;
 
     /// <summary>The memory that each connection sets aside for its first watch stream and its first renewal stream.</summary>

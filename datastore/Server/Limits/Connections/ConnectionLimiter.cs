@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Raft.Metrics;
 using Raft.Server.Options;
+using Raft.Server.Tls;
 using Raft.Transport.Listening;
 
 namespace Raft.Server.Limits.Connections;
@@ -76,7 +77,7 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
 
     private bool TryEnter(ConnectionContext connection, bool isTls)
     {
-        var bytes = isTls ? MemoryLimits.TlsConnectionBytes : MemoryLimits.ConnectionBytes;
+        var bytes = isTls ? MemoryLimits.TlsConnectionBytes + RecordBuffers.KeptBytes : MemoryLimits.ConnectionBytes;
         if (ConnectionAccount.TryOpen(_accounts, connection.RemoteEndPoint, bytes) is not { } entry)
         {
             Clients.Reject();

@@ -13,6 +13,16 @@ public sealed class RecordBuffersTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
+    [Theory]
+    [InlineData(0x30000130, true, 0)]
+    [InlineData(0x30100080, true, 0)]
+    [InlineData(0x30200000, true, 17)]
+    [InlineData(0x30500090, true, 17)]
+    [InlineData(0x30000130, false, 34)]
+    [InlineData(0x40000000, false, 34)]
+    public void A_connection_counts_the_buffers_that_its_OpenSSL_keeps(long version, bool canSetMode, int kibibytes) =>
+        Assert.Equal(kibibytes * 1024, RecordBuffers.GetKeptBytes(version, canSetMode));
+
     /// <summary>The limits count on the saved memory, so a runtime that prevents it must be noticed.</summary>
     [Fact]
     public async Task A_connection_releases_its_buffers_and_still_carries_data()
