@@ -8,11 +8,15 @@ namespace Raft.Serving;
 /// <remarks>
 /// Entries are stored in a ring buffer, in which new entries overwrite the oldest ones. The index is a chained hash table: each bucket
 /// holds the position of its newest entry, and each entry holds the position of the next entry in the chain. Positions increase
-/// monotonically, so an entry has been overwritten if it is more than one buffer length behind the write position.
+/// monotonically, so an entry has been overwritten if it is more than one buffer length behind the write position. The buffer starts
+/// small, and reaches its full size before it overwrites anything.
 /// </remarks>
 internal sealed class VersionCacheShard(int bytes)
 {
     private const int BytesPerBucket = 128;
+
+    /// <summary>Beyond this size, a buffer gets its full size at once. Only the pages that are written take memory.</summary>
+    private const int SmallBytesMax = 64 * 1024;
 
     /// <summary>
     /// The maximum length of a chain; older entries are dropped. The average length is below 2, but clients choose the keys and can make
@@ -123,12 +127,8 @@ internal sealed class VersionCacheShard(int bytes)
 
     private void Append(int length, int hash, ReadOnlySpan<byte> key, long since, ReadOnlySpan<byte> version)
     {
-        if (_ring.Length == 0)
-        {
-            _ring = GC.AllocateUninitializedArray<byte>(bytes);
-            _buckets = new long[bytes / BytesPerBucket];
-            Array.Fill(_buckets, None);
-        }
+        if (_ring.Length < bytes && _end + length > _ring.Length)
+            Grow((2 * (_end + length)) + BytesPerBucket is < SmallBytesMax and var doubled ? (int)doubled : bytes);
 
         // An entry is never split. If this entry does not fit at the end of the buffer, wrap around to the start.
         var untilEnd = bytes - (int)(_end % bytes);
@@ -147,6 +147,33 @@ internal sealed class VersionCacheShard(int bytes)
         key.CopyTo(entry[HeaderBytes..]);
         version.CopyTo(entry[(HeaderBytes + key.Length)..]);
         GetBucket(hash) = position;
+    }
+
+    private void Grow(int ringBytes)
+    {
+        List<long> positions = [];
+        foreach (var newest in _buckets)
+        {
+            for (var position = newest; position != None; position = ReadLong(GetEntry(position), NextOffset))
+                positions.Add(position);
+        }
+
+        // Moving a large buffer would lengthen a garbage collection, and write all of its pages.
+        var ring = GC.AllocateUninitializedArray<byte>(ringBytes, pinned: ringBytes > SmallBytesMax);
+        var buckets = new long[ringBytes / BytesPerBucket];
+        _ring.AsSpan(0, (int)_end).CopyTo(ring);
+        Array.Fill(buckets, None);
+        (_ring, _buckets) = (ring, buckets);
+
+        // A chain must lead from newer entries to older ones, because a search ends at the first one that has been overwritten.
+        positions.Sort();
+        foreach (var position in positions)
+        {
+            var entry = GetEntry(position);
+            ref var bucket = ref GetBucket(ReadInt(entry, HashOffset));
+            BinaryPrimitives.WriteInt64LittleEndian(entry[NextOffset..], bucket);
+            bucket = position;
+        }
     }
 
     /// <param name="position">The position of the entry.</param>

@@ -24,6 +24,31 @@ public sealed class VersionCacheTests
     }
 
     [Fact]
+    public void Few_keys_take_little_memory()
+    {
+        var batch = new OrderedBatch();
+        for (var key = 0; key < 1_000; key++)
+            batch.Put(Key($"{key}"), new byte[256]);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        CreateCache(40 << 20).Update(batch, revision: 2);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 3 << 20);
+    }
+
+    [Fact]
+    public void A_growing_cache_keeps_its_versions_and_revives_none()
+    {
+        for (var key = 0; key < 500; key++)
+        {
+            Commit(2, $"{key}", "old");
+            Commit(2, $"{key}", key % 3 == 0 ? null : $"a longer value {key}");
+        }
+
+        Assert.All(Enumerable.Range(0, 500), key => Assert.Equal(key % 3 == 0 ? null : $"a longer value {key}", Get($"{key}", at: 2).Pair));
+    }
+
+    [Fact]
     public void A_view_does_not_see_versions_cached_at_a_later_revision()
     {
         Commit(2, "a", "1");
