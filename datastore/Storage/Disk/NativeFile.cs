@@ -54,6 +54,19 @@ internal static partial class NativeFile
     /// <summary>Creates a hard link. Returns false after any error, because file systems without links report various ones.</summary>
     public static bool TryLink(string existing, string path) => !OperatingSystem.IsWindows() && Link(existing, path) == 0;
 
+    /// <summary>Returns the number of names that a file has, or null if the system does not report it.</summary>
+    public static uint? CountLinks(string path)
+    {
+        const int WorkingDirectory = -100; // AT_FDCWD
+        const uint Links = 4; // STATX_NLINK
+
+        // The fields start with stx_mask, stx_blksize, the two halves of stx_attributes, and stx_nlink, on all architectures.
+        Span<uint> fields = stackalloc uint[64];
+        return OperatingSystem.IsLinux() && StatX(WorkingDirectory, path, 0, Links, fields) == 0 && (fields[0] & Links) != 0
+            ? fields[4]
+            : null;
+    }
+
     /// <summary>Makes the next reads of a file reach the device, as far as the system allows.</summary>
     public static void DropCache(SafeFileHandle file)
     {
@@ -64,6 +77,9 @@ internal static partial class NativeFile
 
     [LibraryImport("libc", EntryPoint = "statvfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int StatVfs(string path, Span<ulong> fields);
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int StatX(int directory, string path, int flags, uint wanted, Span<uint> fields);
 
     [LibraryImport("libc", EntryPoint = "link", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Link(string existing, string path);

@@ -46,7 +46,7 @@ internal sealed class Generation
         try
         {
             settings.SetCreate(create);
-            var database = RocksDatabase.Open(path, settings.Keys, settings.Values);
+            var database = RocksDatabase.Open(path, settings.Keys, settings.Values, merged: settings.Trash.Add);
             database.SpaceWait = spaceWait;
             if (spaceWait is not null) // only then are merges limited
             {

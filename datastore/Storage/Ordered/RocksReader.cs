@@ -87,7 +87,7 @@ internal sealed unsafe class RocksCursor : IOrderedCursor
         _handle = _bound is null ? database.OpenIterator(snapshot, family ?? database.DefaultFamily) : database.OpenIterator(_bound);
     }
 
-    public long SkippedEntries => _skips.Deleted + _skips.HiddenInFiles;
+    public long SkippedEntries => _skips.Estimate;
 
     public ReadOnlySpan<byte> Key
     {

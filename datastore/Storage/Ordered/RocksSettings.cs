@@ -112,6 +112,8 @@ internal sealed class RocksSettings : IDisposable
 
     public FileBudget Files { get; }
 
+    public Trash Trash { get; } = new(TimeProvider.System);
+
     /// <summary>
     /// Whether a list can find a value's block in the cache again: if it holds further values, or if the whole range fits. Otherwise,
     /// caching costs time, and evicts the values of other clients.
@@ -146,6 +148,7 @@ internal sealed class RocksSettings : IDisposable
         NativeRocks.DestroyOptions(Keys);
         NativeRocks.DestroyOptions(Values);
         Files.Dispose();
+        Trash.Spread(spreads: false);
     }
 
     private static void SetCache(nint options, long bytes)

@@ -221,20 +221,30 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     public void Write(OrderedBatch batch)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
+        var bytes = 0L;
+        foreach (ref readonly var write in batch.Span)
+        {
+            bytes += write.Key.Length + write.Value.Length;
+        }
+
+        _uncheckedBytes += bytes;
+
+        // A write buffer accepts a batch of any size. Only one oversized buffer may be in memory at a time.
+        var isOversized = bytes > _options.WriteBufferBytes;
         _batch.Clear();
+        if (isOversized)
+        {
+            _batch.Dispose();
+            _batch = new(batch.Span.Length, bytes);
+        }
+
         try
         {
-            var bytes = 0L;
             foreach (var (kind, key, value) in batch.Span)
             {
                 Add(kind, key.Span, value.Span);
-                bytes += key.Length + value.Length;
             }
 
-            _uncheckedBytes += bytes;
-
-            // A write buffer accepts a batch of any size. Only one oversized buffer may be in memory at a time.
-            var isOversized = bytes > _options.WriteBufferBytes;
             if (isOversized)
             {
                 _options.SpaceWait.Run(_current.Database, static database => database.Flush());
@@ -297,7 +307,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             _mayRunOut = fit.MayRunOut;
             generation.Shape(_settings, fit.FileBytes, _compresses || generation.WasCompressed);
             _settings.Files.LimitMerges(fit.MergeBytes);
-            _settings.Files.SpreadDeletions(fit.SpreadsDeletions);
+            _settings.Trash.Spread(fit.SpreadsDeletions);
             if (_purge.IsCompleted && generation.Purge.IsMergeDue)
             {
                 _purge = RunInBackground(static current => current.Purge.Merge());

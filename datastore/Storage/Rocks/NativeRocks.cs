@@ -60,15 +60,6 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_get_total_size")]
     internal static partial ulong GetManagedBytes(nint manager);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_set_delete_rate_bytes_per_second")]
-    internal static partial void SetDeletionRate(nint manager, long bytesPerSecond);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_set_max_trash_db_ratio")]
-    internal static partial void SetTrashShareMax(nint manager, double share);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_sst_file_manager_get_total_trash_size")]
-    internal static partial ulong GetTrashBytes(nint manager);
-
     // Table options
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_create")]
     internal static partial nint CreateTableOptions();
@@ -193,6 +184,18 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_options_add_eventlistener")]
     internal static partial void AddListener(nint options, nint listener);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_compactionjobinfo_input_files_count")]
+    internal static partial nuint CountMergeInputs(nint merge);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_compactionjobinfo_input_file_at")]
+    internal static partial nint GetMergeInput(nint merge, nuint index, out nuint bytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_compactionjobinfo_output_files_count")]
+    internal static partial nuint CountMergeOutputs(nint merge);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_compactionjobinfo_output_file_at")]
+    internal static partial nint GetMergeOutput(nint merge, nuint index, out nuint bytes);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_status_ptr_get_error")]
     internal static partial void GetStatusError(nint status, ref nint error);
 
@@ -209,8 +212,8 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_writeoptions_disable_WAL")]
     internal static partial void DisableLog(nint options, int value);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_create")]
-    internal static partial nint CreateBatch();
+    [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_create_with_params")]
+    internal static partial nint CreateBatch(nuint reservedBytes, nuint bytesMax, nuint checksumBytes, nuint timestampBytes);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_writebatch_destroy")]
     internal static partial void DestroyBatch(nint batch);

@@ -74,14 +74,15 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <summary>The sequence number of the latest write.</summary>
     public long LatestSequence => (long)NativeRocks.GetLatestSequence(_handle);
 
+    /// <param name="merged">See <see cref="BackgroundEvents.Merged"/>.</param>
     /// <exception cref="RocksException">The files are damaged, locked or missing.</exception>
-    public static RocksDatabase Open(string path, nint options, nint valueOptions, bool isReadOnly = false)
+    public static RocksDatabase Open(string path, nint options, nint valueOptions, bool isReadOnly = false, Action<string>? merged = null)
     {
         var error = nint.Zero;
         var families = new nint[File.Exists(Path.Combine(path, "CURRENT")) ? CountFamilies(path, options) : 1];
         var familyOptions = stackalloc nint[] { options, valueOptions };
-        var (errors, own) = (new BackgroundErrors(), NativeRocks.CopyOptions(options));
-        errors.Attach(own);
+        var (events, own) = (new BackgroundEvents { Merged = merged }, NativeRocks.CopyOptions(options));
+        events.Attach(own);
         fixed (nint* handles = families)
         {
             var handle = isReadOnly
@@ -90,7 +91,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
             NativeRocks.DestroyOptions(own);
             RocksException.ThrowIf(error);
             var database = new RocksDatabase(handle, families);
-            errors.Dismisses = database.Survives;
+            events.Dismisses = database.Survives;
             return database;
         }
     }

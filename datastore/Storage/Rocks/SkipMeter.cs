@@ -21,12 +21,19 @@ internal struct SkipMeter()
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private long _comparisons;
     private long _otherSkips;
+    private (long Comparisons, long Entries) _estimate;
 
     /// <summary>The single deletions, and the keys that range deletions hide in write buffers.</summary>
     public readonly long Deleted => IsOwnThread ? PerformanceCounters.Skipped.GetDeletedSince(_before) : 0;
 
     /// <summary>An estimate of the keys that range deletions hide in their own files.</summary>
     public long HiddenInFiles { get; private set; }
+
+    /// <summary>
+    /// All skipped entries, except for the last few. Reading the counters after each move would take a twentieth of a scan's time, and no
+    /// entry is skipped without a comparison.
+    /// </summary>
+    public readonly long Estimate => _estimate.Entries;
 
     private readonly bool IsOwnThread => _thread == Environment.CurrentManagedThreadId;
 
@@ -36,11 +43,19 @@ internal struct SkipMeter()
     public long EndMove()
     {
         var comparisons = PerformanceCounters.Comparisons - _comparisons;
-        if (comparisons <= OrdinaryComparisonsMax || !IsOwnThread)
+        _estimate.Comparisons += comparisons;
+        if (_estimate.Comparisons <= OrdinaryComparisonsMax || !IsOwnThread)
         {
             return 0;
         }
 
+        var hidden = comparisons > OrdinaryComparisonsMax ? CountHidden(comparisons) : 0;
+        _estimate = (0, Deleted + HiddenInFiles);
+        return hidden;
+    }
+
+    private long CountHidden(long comparisons)
+    {
         var (now, earlierSkips) = (PerformanceCounters.Skipped, _otherSkips);
         _otherSkips = now.GetDeletedSince(_before) + now.Newer - _before.Newer;
         var hidden = Math.Max(0, comparisons - (ComparisonsPerOtherSkip * (_otherSkips - earlierSkips))) / ComparisonsPerHiddenKey;

@@ -3,9 +3,14 @@
 namespace Raft.Storage.Rocks;
 
 /// <summary>A reusable batch of changes that RocksDB writes atomically. Not thread-safe.</summary>
-internal sealed unsafe class WriteBatch : IDisposable
+/// <param name="writes">With <paramref name="bytes"/>, the expected size. Growing would copy a large batch several times.</param>
+/// <param name="bytes">The keys and values.</param>
+internal sealed unsafe class WriteBatch(int writes = 0, long bytes = 0) : IDisposable
 {
-    public nint Handle { get; } = NativeRocks.CreateBatch();
+    /// <summary>The kind of a write, its family and two lengths.</summary>
+    private const long FramingBytes = 8;
+
+    public nint Handle { get; } = NativeRocks.CreateBatch((nuint)(bytes + (writes * FramingBytes)), 0, 0, 0);
 
     public void Clear() => NativeRocks.ClearBatch(Handle);
 

@@ -102,7 +102,7 @@ public sealed class RangeDeletionTests : IDisposable
         // A file waits only briefly, so polling could miss it.
         var isQueued = false;
         using var watcher = new FileSystemWatcher(_folder.Sub("store"), "*.sst.trash") { IncludeSubdirectories = true };
-        watcher.Renamed += (_, _) => Volatile.Write(ref isQueued, true);
+        watcher.Created += (_, _) => Volatile.Write(ref isQueued, true);
         watcher.EnableRaisingEvents = true;
         for (var file = 0; file < 8; file++)
         {
@@ -115,6 +115,17 @@ public sealed class RangeDeletionTests : IDisposable
         await files.DefragmentAsync();
         await Until.TrueAsync("files wait for their deletion", () => Volatile.Read(ref isQueued));
         await Until.TrueAsync("they are gone", () => FindFiles("*.sst*").Length == 1);
+    }
+
+    [Fact]
+    public void Obsolete_files_that_a_crash_has_left_are_deleted_at_the_next_start()
+    {
+        Open().Dispose();
+        File.WriteAllBytes(Path.Combine(Directory.GetDirectories(_folder.Sub("store")).Single(), "000999.sst.trash"), new byte[100]);
+
+        using var files = Open();
+
+        Assert.Empty(FindFiles("*.trash"));
     }
 
     private static void Apply(ConcurrentStore store, IMessage request)
