@@ -42,6 +42,7 @@ if (!LogWriter.TryInstall(options.LogOutputs))
     return OptionsReader.BadSettings;
 }
 
+using var ports = new EarlyPorts(options, TimeProvider.System);
 var exit = new ProcessExit(options);
 using var earlySignals = exit.EndOnSignal();
 ExceptionHandling.SetUnhandledExceptionHandler(exit.Abort);
@@ -67,6 +68,8 @@ foreach (var variable in OptionsReader.FindUnknownVariables(Environment.GetEnvir
 }
 
 ProcessMemory.Configure();
+var idleMemory = new IdleMemory(new ProcessHeap(), pauseMax: options.HeartbeatInterval);
+using var idleTimer = new Timer(_ => idleMemory.Check(), state: null, IdleMemory.Interval, IdleMemory.Interval);
 var memory = options.Memory;
 startLogger.MemoryDivided(
     memory.TotalBytes >> 20, (memory.BlockCacheBytes + memory.VersionCacheBytes + memory.WriteBufferBytes) >> 20, memory.WriteBytes >> 20);
@@ -78,8 +81,8 @@ if (memory.TotalBytes < MemoryLimits.MinimumBytes)
 try
 {
     ExistingData.Check(options);
-    await using var app = ServerApplication.Build(options, startLogger);
-    await ServeAsync(app, options, exit, earlySignals);
+    await using var app = ServerApplication.Build(options, ports.Take, startLogger);
+    await ServeAsync(app, options, ports, exit, earlySignals);
 }
 catch (Exception error)
 {
@@ -90,7 +93,7 @@ startLoggers.Dispose(); // waits for its messages
 exit.EndIfStoreIsOpen();
 return exit.Code;
 
-static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessExit exit, IDisposable earlySignals)
+static async Task ServeAsync(WebApplication app, ServerOptions options, EarlyPorts ports, ProcessExit exit, IDisposable earlySignals)
 {
     var host = exit.Host = app.Services.GetRequiredService<MemberHost>();
     host.Failed = error => exit.Begin(error, hasStarted: true);
@@ -109,7 +112,7 @@ static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessE
 
     try
     {
-        ListenCheck.Ensure(options);
+        ListenCheck.Ensure(options, ports);
         await host.StartAsync(CancellationToken.None);
         await app.Services.GetRequiredService<ForcedCluster>().RunAtStartAsync();
         await app.StartAsync();

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net;
+using System.Net.Sockets;
 using Grpc.AspNetCore.Server;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Reflection;
@@ -44,9 +46,10 @@ internal static class ServerApplication
     /// </summary>
     private const int RestoreMarginBytes = 16 << 20;
 
+    /// <param name="bind">Returns the socket of a listener.</param>
     /// <exception cref="CertificateException">A certificate file cannot be used.</exception>
     /// <exception cref="CannotStartException">The key for signed tokens cannot be used.</exception>
-    public static WebApplication Build(ServerOptions options, ILogger startLogger)
+    public static WebApplication Build(ServerOptions options, Func<EndPoint, Socket> bind, ILogger startLogger)
     {
         // All settings come from ServerOptions. The other builders would read files and variables that are meant for another program.
         var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
@@ -67,7 +70,7 @@ internal static class ServerApplication
         {
             sockets.MaxReadBufferSize = options.Memory.SocketBufferBytes;
             sockets.Backlog = ushort.MaxValue; // the kernel applies its own maximum
-            sockets.CreateBoundListenSocket = ConnectionSetup.CreateListenSocket;
+            sockets.CreateBoundListenSocket = bind;
         });
         builder.WebHost.ConfigureKestrel(
             kestrel => ListenerConfiguration.Configure(kestrel, options, clientCertificates, peerCertificates));

@@ -14,17 +14,22 @@ namespace Raft.Server.Connections;
 internal static class ListenCheck
 {
     /// <exception cref="CannotStartException">The process cannot listen on one of the URLs.</exception>
-    public static void Ensure(ServerOptions options)
+    public static void Ensure(ServerOptions options, EarlyPorts ports)
     {
         foreach (var (setting, url) in options.ListenClientUrls.Select(url => ("client", url))
             .Concat(options.ListenClientHttpUrls.Select(url => ("client-http", url)))
             .Concat(options.ListenPeerUrls.Select(url => ("peer", url)))
             .Concat(options.ListenMetricsUrls.Select(url => ("metrics", url))))
         {
+            if (ports.Holds(url.ListenEndPoint))
+            {
+                continue;
+            }
+
             try
             {
                 DeleteUnusedSocket(url);
-                using var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(EndPointOf(url));
+                using var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(url.ListenEndPoint);
                 socket.Listen();
             }
             catch (SocketException error)
@@ -45,7 +50,7 @@ internal static class ListenCheck
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            socket.Connect(EndPointOf(url));
+            socket.Connect(url.ListenEndPoint);
         }
         catch (SocketException error) when (error.SocketErrorCode == SocketError.ConnectionRefused)
         {
@@ -73,10 +78,6 @@ internal static class ListenCheck
         }
     }
 
-    private static EndPoint EndPointOf(Uri url) => url.IsUnixSocket
-        ? new UnixDomainSocketEndPoint(url.LocalPath)
-        : new IPEndPoint(url.ListenAddress ?? IPAddress.Loopback, url.Port);
-
     extension(Uri url)
     {
         /// <summary>Whether the URL names a Unix socket, such as unix:///run/raft.sock.</summary>
@@ -90,6 +91,11 @@ internal static class ListenCheck
             : !address.Equals(IPAddress.IPv6Any) && !address.Equals(IPAddress.Any) ? address
             : Socket.OSSupportsIPv6 ? IPAddress.IPv6Any
             : IPAddress.Any;
+
+        /// <summary>For localhost, this is its IPv4 address.</summary>
+        public EndPoint ListenEndPoint => url.IsUnixSocket
+            ? new UnixDomainSocketEndPoint(url.LocalPath)
+            : new IPEndPoint(url.ListenAddress ?? IPAddress.Loopback, url.Port);
     }
 
     private static string Explain(SocketException error) => error.SocketErrorCode switch

@@ -49,7 +49,9 @@ public sealed class UnixSocketTests
         {
             var (options, _) = OptionsReader.Read([$"--listen-client-urls=unix://{path}"], static _ => null, TextWriter.Null);
 
-            var error = Assert.Throws<CannotStartException>(() => ListenCheck.Ensure(options!));
+            using var ports = new EarlyPorts(options!, TimeProvider.System);
+
+            var error = Assert.Throws<CannotStartException>(() => ListenCheck.Ensure(options!, ports));
 
             Assert.Contains("is not a socket", error.Message, StringComparison.Ordinal);
             Assert.True(File.Exists(path));

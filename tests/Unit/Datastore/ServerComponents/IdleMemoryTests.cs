@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Server.Lifecycle;
+
+namespace Raft.ServerComponents.Tests;
+
+public sealed class IdleMemoryTests
+{
+    private const long MiB = 1 << 20;
+
+    private readonly FakeHeap _heap = new();
+    private readonly IdleMemory _memory;
+
+    public IdleMemoryTests() => _memory = new(_heap, pauseMax: TimeSpan.FromMilliseconds(100));
+
+    [Fact]
+    public void The_garbage_of_the_start_and_of_each_burst_is_returned_once()
+    {
+        foreach (var shrinks in new[] { 1, 2 })
+        {
+            Work(garbage: 20);
+            Rest();
+
+            Assert.Equal((shrinks, 10 * MiB), (_heap.Shrinks, _heap.Size.CommittedBytes));
+        }
+    }
+
+    [Fact]
+    public void A_busy_member_is_left_alone()
+    {
+        for (var interval = 0; interval < 100; interval++)
+            Work(garbage: 0);
+
+        Assert.Equal((0, 0, 0), (_heap.YoungCollections, _heap.BackgroundCollections, _heap.Shrinks));
+    }
+
+    [Fact]
+    public void Short_bursts_that_leave_little_cause_no_pause()
+    {
+        Rest();
+        for (var burst = 0; burst < 5; burst++)
+        {
+            Work(garbage: 1);
+            Rest();
+        }
+
+        Assert.Equal(1, _heap.Shrinks);
+    }
+
+    [Fact]
+    public void A_large_heap_is_never_stopped()
+    {
+        _heap.LiveBytes = 200 * MiB;
+        Work(garbage: 100);
+        Rest();
+
+        Assert.Equal((1, 0), (_heap.BackgroundCollections, _heap.Shrinks));
+    }
+
+    [Fact]
+    public void A_heap_that_is_mostly_garbage_shrinks_after_a_collection_in_the_background()
+    {
+        Work(garbage: 500);
+        Rest();
+
+        Assert.Equal((1, 1, 10 * MiB), (_heap.BackgroundCollections, _heap.Shrinks, _heap.Size.CommittedBytes));
+    }
+
+    private void Work(long garbage)
+    {
+        _heap.AllocatedBytes += 100 * MiB;
+        _heap.Size = new(Math.Max(_heap.LiveBytes, _heap.Size.CommittedBytes) + (garbage * MiB), _heap.LiveBytes + (garbage * MiB));
+        _memory.Check();
+    }
+
+    private void Rest()
+    {
+        for (var interval = 0; interval < 100; interval++)
+        {
+            _heap.AllocatedBytes += MiB;
+            _memory.Check();
+        }
+    }
+
+    private sealed class FakeHeap : IProcessHeap
+    {
+        public long LiveBytes { get; set; } = 10 * MiB;
+
+        public HeapSize Size { get; set; } = new(10 * MiB, 10 * MiB);
+
+        public long AllocatedBytes { get; set; }
+
+        public int YoungCollections { get; private set; }
+
+        public int BackgroundCollections { get; private set; }
+
+        public int Shrinks { get; private set; }
+
+        public HeapSize CollectYoung()
+        {
+            YoungCollections++;
+            return Size;
+        }
+
+        public void CollectInBackground() =>
+            (BackgroundCollections, Size) = (BackgroundCollections + 1, Size with { MovableBytes = LiveBytes });
+
+        public HeapSize Shrink()
+        {
+            Shrinks++;
+            return Size = new(LiveBytes, LiveBytes);
+        }
+    }
+}
