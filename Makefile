@@ -105,7 +105,7 @@ soak: ## let clients come and go for MINUTES=60, and check that nothing in a mem
 differential: ## compare responses to random requests against etcd (SEQUENCES=5000 SEED=1, SEED=17 replays one sequence)
 	@tests/Integration/Differential/run.sh --sequences $(or $(SEQUENCES),$(if $(SEED),1,500)) --seed $(or $(SEED),1)
 
-bench: ## compare performance with etcd, and update docs/benchmarks.md (QUICK=1 takes three minutes; PART=bystander, store, lists, growth, tenants, limits, control-plane, fleets, endurance, disk, large or pause; BASELINE=other-build; MICRO=1)
+bench: ## compare performance with etcd, and update docs/benchmarks.md (QUICK=1 takes three minutes; PART=bystander, store, lists, growth, idle, tenants, limits, control-plane, fleets, endurance, disk, large or pause; BASELINE=other-build; MICRO=1)
 	@tests/Benchmarks/run.sh $(if $(MICRO),micro) $(if $(QUICK),--quick) $(if $(KEYS),--keys $(KEYS)) \
 		$(if $(PART),--part $(PART)) $(if $(BASELINE),--baseline '$(BASELINE)')
 

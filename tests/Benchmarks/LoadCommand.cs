@@ -92,6 +92,7 @@ internal sealed class LoadCommand
             Part.Store => new StorePart(plan, GetPath(options, _tool), Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Lists => new ListsPart(plan, GetPath(options, _apiServer), stop).RunAsync(),
             Part.Growth => new GrowthPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
+            Part.Idle => new IdlePart(plan, stop).RunAsync(),
             Part.Bystander => new BystanderPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Tenants => new TenantsPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Limits => new LimitsPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),

@@ -8,6 +8,7 @@ internal enum Part
     Store,
     Lists,
     Growth,
+    Idle,
     Bystander,
     ControlPlane,
     Fleets,

@@ -9,6 +9,7 @@
 #   run.sh --part store        compares this server and etcd with large values, in about 12 minutes; another name is tool
 #   run.sh --part lists        compares lists of 40,000 pods, in about 5 minutes
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
+#   run.sh --part idle         compares the memory of members without requests, and their restart, in about 8 minutes
 #   run.sh --part bystander    measures a quiet client during ten disturbances, in about 25 minutes; --only fleet,leader selects some
 #   run.sh --part tenants      prints the disturbances of a busy user (list, compare, put), and the time for `usage`
 #   run.sh --part limits       fills each limit on memory of a member with 256 MiB and 800 agents; needs root; --only a+b combines them

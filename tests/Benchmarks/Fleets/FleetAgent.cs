@@ -25,6 +25,9 @@ internal sealed class FleetAgent(AllEndpoints client, string name, CancellationT
 
     public int LostLeases { get; private set; }
 
+    /// <summary>How often the agent has had to list again, because a member has refused or canceled its watches.</summary>
+    public int Relists { get; private set; }
+
     /// <summary>The longest time from the start of a put until its event. The value of a watched key begins with that time.</summary>
     public TimeSpan LongestDelay { get; set; }
 
@@ -90,7 +93,7 @@ internal sealed class FleetAgent(AllEndpoints client, string name, CancellationT
 
     private async Task FollowAsync()
     {
-        while (true)
+        for (; ; Relists++)
         {
             for (var prefix = 0; prefix < Prefixes; prefix++)
                 await ListAsync(prefix);
@@ -119,7 +122,8 @@ internal sealed class FleetAgent(AllEndpoints client, string name, CancellationT
     {
         try
         {
-            using var call = new Watch.WatchClient((await client.PickAsync(end)).Channel).Watch(cancellationToken: end);
+            using var call = new Watch.WatchClient((await client.PickAsync(end)).Channel)
+                .Watch(new() { { "hasleader", "true" } }, cancellationToken: end);
             for (var prefix = 0; prefix < Prefixes; prefix++)
             {
                 var create = new WatchCreateRequest
@@ -148,7 +152,8 @@ internal sealed class FleetAgent(AllEndpoints client, string name, CancellationT
         }
         catch (Exception error) when (AllEndpoints.IsFailedCall(error, end))
         {
-            return error is not RpcException { StatusCode: not (StatusCode.Unavailable or StatusCode.Internal or StatusCode.Cancelled) };
+            return error is not (RpcException { Status.Detail: "etcdserver: no leader" }
+                or RpcException { StatusCode: not (StatusCode.Unavailable or StatusCode.Internal or StatusCode.Cancelled) });
         }
         finally
         {

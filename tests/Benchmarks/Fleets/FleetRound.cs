@@ -16,7 +16,8 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
 
     public const string FailedWrites = "fleet: failed puts and lease grants in the join", LostLeases = "fleet: lost leases",
         UnplannedElections = "fleet: unplanned elections", MedianPut = "changes: median put (ms)",
-        LongestDelay = "changes: longest time until an agent has one (ms)", Failover = "fleet: leader killed, until all are served (s)";
+        LongestDelay = "changes: longest time until an agent has one (ms)", Failover = "fleet: leader killed, until all are served (s)",
+        Relists = "fleet: leader killed, agents that list again";
 
     /// <summary>How long a step waits for the last agent.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -54,7 +55,7 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
             }
         });
         await cluster.Limits.CollectRefusalsAsync(cluster.Members);
-        var restarting = Task.CompletedTask;
+        var (restarting, earlierRelists) = (Task.CompletedTask, _agents.Sum(static agent => agent.Relists));
         await MeasureAsync("leader killed", async () =>
         {
             var (leader, _) = await cluster.FindLeaderAsync(_writer, end);
@@ -62,6 +63,7 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
             restarting = cluster.RestartAsync(leader);
         });
         await restarting;
+        record(Relists, _agents.Sum(static agent => agent.Relists) - earlierRelists);
         record(UnplannedElections, Math.Max(0, (long)((await cluster.FindLeaderAsync(_writer, end)).Term - firstTerm) - planned));
         record(LostLeases, _agents.Sum(static agent => agent.LostLeases));
         record("fleet: memory of a member (MiB)", cluster.Members.Max(static member => Usage.Of(member.Process!).AnonymousBytes) >> 20);

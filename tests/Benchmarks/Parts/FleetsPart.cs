@@ -34,8 +34,9 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
 
             - **Fleet:** {plan.Keys:N0} agents start at {FleetRound.JoinsPerSecond} per second, each at its own address. An agent renews a
               lease of {FleetAgent.LeaseSeconds} s, and lists and watches {FleetAgent.Prefixes} prefixes of {FleetRound.KeysPerPrefix} keys.
-              Then each member is restarted in turn, and the leader is killed and started again. An agent is served when it has its
-              lease and a new change, for which one connection suffices. ∞ means not within {FleetRound.Patience.TotalSeconds} s.
+              Its watches require a leader. Then each member is restarted in turn, and the leader is killed and started again. An agent is
+              served when it has its lease and a new change, for which one connection suffices.
+              ∞ means not within {FleetRound.Patience.TotalSeconds} s.
             - **Changes:** that fleet then gets {FleetRound.ChangesPerSecond} changes per second for {duration.TotalSeconds} s.
             - **Nodes:** each node updates a Lease every 10 s and a status of 4 kB every 5 minutes, and causes an Event every 100 s. Three
               API servers write these with a comparison, watch them, and compact. Every {duration.TotalSeconds} s of that,
@@ -45,6 +46,7 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
             [
                 AtMost(0, FleetRound.FailedWrites), AtMost(0, FleetRound.LostLeases), AtMost(0, FleetRound.UnplannedElections),
                 AtMost(0, LimitFigures.Title), AtMost(50, FleetRound.MedianPut), AtMost(500, FleetRound.LongestDelay),
+                AtMost(0, FleetRound.Relists),
                 TargetRow.AtMost(
                     0.67, $"{NodesRound.CpuPerWrite} / baseline", _figures.RatioTo(ServerKind.Baseline, NodesRound.CpuPerWrite)),
             ],

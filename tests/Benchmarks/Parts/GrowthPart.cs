@@ -63,8 +63,9 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
             GrowthRound.Compact => [Ratio(0.5, plan.Keys), Grows(13)],
             GrowthRound.Restart => [Ratio(1, _few), Ratio(1, plan.Keys)],
             GrowthRound.Revoke => [Ratio(1, _few), Ratio(1, plan.Keys)],
-            GrowthRound.SlowestPut => [Ratio(3, plan.Keys)],
-            GrowthRound.AllPages or GrowthRound.Delete => [Grows(13)],
+            GrowthRound.SlowestPut => [Ratio(2, plan.Keys)],
+            GrowthRound.AllPages => [Grows(13)],
+            GrowthRound.Delete => [Grows(12)],
             _ => [],
         };
 

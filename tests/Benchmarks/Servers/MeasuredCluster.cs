@@ -93,17 +93,11 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
         return times.Min();
     }
 
-    public static async Task WaitUntilWritableAsync(LocalMember member)
-    {
-        // The default backoff of a second or more would count towards the member's startup time.
-        using var channel = GrpcChannel.ForAddress(
-            member.ClientUrl, new() { InitialReconnectBackoff = ReconnectBackoff, MaxReconnectBackoff = ReconnectBackoff });
-        await LocalCluster.WaitUntilAsync($"member {member.Name} acknowledges a write", member, async () =>
-        {
-            await PutAsync(channel, ProbeTimeout);
-            return true;
-        });
-    }
+    public static Task WaitUntilWritableAsync(LocalMember member) =>
+        WaitForCallAsync(member, "acknowledges a write", static channel => PutAsync(channel, ProbeTimeout));
+
+    public static Task WaitUntilReadableAsync(LocalMember member) =>
+        WaitForCallAsync(member, "serves a read", static channel => ReadAsync(channel, ProbeTimeout));
 
     /// <summary>Returns the leader. The no-op (ceiling) cluster has no leader, so its first member is returned instead.</summary>
     public async Task<LocalMember> GetLeaderAsync() => kind.IsDurable ? await _cluster.WaitForLeaderAsync() : Members[0];
@@ -164,9 +158,22 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
     private static long GetSize(string folder) => Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
         .Sum(static path => new FileInfo(path) is { Exists: true } file ? file.Length : 0);
 
-    private async Task<ResponseHeader> ReadAsync(LocalMember member) =>
-        (await new KV.KVClient(_cluster.GetChannel(member)).RangeAsync(
-            new() { Key = ByteString.CopyFromUtf8("probe") }, deadline: DateTime.UtcNow + StepTimeout)).Header;
+    private static async Task WaitForCallAsync(LocalMember member, string condition, Func<GrpcChannel, Task> call)
+    {
+        // The default backoff of a second or more would count towards the member's startup time.
+        using var channel = GrpcChannel.ForAddress(
+            member.ClientUrl, new() { InitialReconnectBackoff = ReconnectBackoff, MaxReconnectBackoff = ReconnectBackoff });
+        await LocalCluster.WaitUntilAsync($"member {member.Name} {condition}", member, async () =>
+        {
+            await call(channel);
+            return true;
+        });
+    }
+
+    private Task<ResponseHeader> ReadAsync(LocalMember member) => ReadAsync(_cluster.GetChannel(member), StepTimeout);
+
+    private static async Task<ResponseHeader> ReadAsync(GrpcChannel channel, TimeSpan timeout) => (await new KV.KVClient(channel)
+        .RangeAsync(new() { Key = ByteString.CopyFromUtf8("probe") }, deadline: DateTime.UtcNow + timeout)).Header;
 
     private static async Task PutAsync(GrpcChannel channel, TimeSpan timeout) => await new KV.KVClient(channel).PutAsync(
         new PutRequest { Key = ByteString.CopyFromUtf8("probe"), Value = ByteString.CopyFromUtf8("probe") },
