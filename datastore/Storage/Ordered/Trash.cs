@@ -6,7 +6,8 @@ namespace Raft.Storage.Ordered;
 
 /// <summary>
 /// Frees the space of obsolete files in small pieces. While a disk discards the blocks of a file, syncs of the log wait, for about a
-/// millisecond per MiB. RocksDB can pause between files, but its C API cannot divide them. Thread-safe.
+/// millisecond per MiB. Some disks save discards up for seconds, so the rate is low too. RocksDB can pause between files, but its C API
+/// cannot divide them. Thread-safe.
 /// </summary>
 /// <remarks>
 /// Each file gets a second name, which ends in <c>.trash</c>, so that RocksDB's deletion frees nothing. A file shrinks only once it has no
@@ -14,12 +15,12 @@ namespace Raft.Storage.Ordered;
 /// </remarks>
 internal sealed class Trash(TimeProvider time)
 {
-    private const long PieceBytesMin = 4 << 20;
+    private const long PieceBytesMin = 2 << 20;
 
     /// <summary>A larger backlog has larger pieces, so that the deletions keep up with any rate of merges.</summary>
-    private const long BacklogPieces = 500;
+    private const long BacklogPieces = 600;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(60);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The time for RocksDB and its open cursors to release a file. After that, the owner of its last name frees it.</summary>
     private static readonly TimeSpan ReleaseTime = TimeSpan.FromSeconds(5);
