@@ -58,7 +58,9 @@ internal static class MemberStart
         var loop = new NodeLoop(options.HeartbeatInterval, log);
         RunningMember? member = null;
         var scans = Channel.CreateUnbounded<Action<Action>>();
-        var ports = new NodePorts(log, store, transport, transport, loop.Wake, loop.RunInBackground, failed)
+        var garbage = new BulkGarbage(new ProcessHeap());
+        var ports = new NodePorts(
+            log, store, transport, transport, loop.Wake, work => loop.RunInBackground(() => garbage.RunAndCollect(work)), failed)
         {
             SpareLog = log,
             LeaseRevoked = audit.AddRevocation,

@@ -66,6 +66,19 @@ public sealed class IdleMemoryTests
         Assert.Equal((1, 1, 10 * MiB), (_heap.BackgroundCollections, _heap.Shrinks, _heap.Size.CommittedBytes));
     }
 
+    [Theory]
+    [InlineData(10, 1, 0)]
+    [InlineData(10, 300, 1)]
+    [InlineData(200, 300, 0)]
+    public void The_garbage_of_bulk_work_is_collected_at_once_if_that_is_the_shorter_pause(long live, long garbage, int collections)
+    {
+        (_heap.LiveBytes, _heap.AllocatedBytes) = (live * MiB, 5_000 * MiB);
+
+        new BulkGarbage(_heap).RunAndCollect(() => _heap.AllocatedBytes += garbage * MiB);
+
+        Assert.Equal(collections, _heap.FullCollections);
+    }
+
     private void Work(long garbage)
     {
         _heap.AllocatedBytes += 100 * MiB;
@@ -90,6 +103,12 @@ public sealed class IdleMemoryTests
 
         public long AllocatedBytes { get; set; }
 
+        public long ThreadAllocatedBytes => AllocatedBytes;
+
+        public long SmallBytes => LiveBytes;
+
+        public int FullCollections { get; private set; }
+
         public int YoungCollections { get; private set; }
 
         public int BackgroundCollections { get; private set; }
@@ -101,6 +120,8 @@ public sealed class IdleMemoryTests
             YoungCollections++;
             return Size;
         }
+
+        public void CollectAll() => FullCollections++;
 
         public void CollectInBackground() =>
             (BackgroundCollections, Size) = (BackgroundCollections + 1, Size with { MovableBytes = LiveBytes });
