@@ -15,6 +15,11 @@ internal sealed class ExpensiveReadLimiter(LimitTable limits, Func<ulong> getCom
     /// <summary>The cores that such threads leave while there are other clients: one for these, and one for sending.</summary>
     private const int ReservedCores = 2;
 
+    /// <summary>
+    /// The threads beyond the spare cores for a read whose values are not cached. Such a read mostly waits, for one block after another.
+    /// </summary>
+    private const int DiskThreads = 3;
+
     /// <summary>After this time, a read no longer keeps the next one from starting.</summary>
     private static readonly TimeSpan CoreTimeMax = TimeSpan.FromMilliseconds(200);
 
@@ -45,16 +50,15 @@ internal sealed class ExpensiveReadLimiter(LimitTable limits, Func<ulong> getCom
         return await running;
     }
 
-    /// <summary>Runs the steps of a read on its own thread, and on further ones for as long as cores are spare.</summary>
+    /// <summary>Runs the steps of a read on its own thread, and on further ones while cores are spare or it waits for the disk.</summary>
     /// <param name="onProgress">Called on the read's own thread after each step. It can throw to cancel the read.</param>
     public void RunSteps(int count, Action<int> step, Action onProgress, Func<bool> hasOtherClients)
     {
-        var (taken, hasWrites) = (0, HasRecentWrites());
-        var helperCount = Math.Clamp(Math.Min(SpareCores(), count - 1), 0, HelpersMax);
-        Task[] helpers = [.. Enumerable.Range(0, helperCount).Select(_ => StartThread(Help))];
+        var (taken, hasWrites, waitsForDisk) = (0, HasRecentWrites(), false);
+        List<Task> helpers = [];
         try
         {
-            while (TryStep())
+            for (AddHelpers(); TryStep(); AddHelpers())
             {
                 onProgress();
             }
@@ -66,12 +70,21 @@ internal sealed class ExpensiveReadLimiter(LimitTable limits, Func<ulong> getCom
             Task.WhenAll(helpers).GetAwaiter().GetResult();
         }
 
-        int SpareCores() => Environment.ProcessorCount - Volatile.Read(ref _threads) - (hasWrites || hasOtherClients() ? ReservedCores : 0);
+        int SpareThreads() => Environment.ProcessorCount - Volatile.Read(ref _threads)
+            - (hasWrites || hasOtherClients() ? ReservedCores : 0) + (Volatile.Read(ref waitsForDisk) ? DiskThreads : 0);
+
+        void AddHelpers()
+        {
+            while (helpers.Count < Math.Min(HelpersMax, count - Volatile.Read(ref taken) - 1) && SpareThreads() > 0)
+            {
+                helpers.Add(StartThread(Help));
+            }
+        }
 
         bool Help()
         {
             var hasSteps = true;
-            while (hasSteps && SpareCores() >= 0)
+            while (hasSteps && SpareThreads() >= 0)
             {
                 hasSteps = TryStep();
             }
@@ -84,7 +97,9 @@ internal sealed class ExpensiveReadLimiter(LimitTable limits, Func<ulong> getCom
             var number = Interlocked.Increment(ref taken) - 1;
             if (number < count)
             {
+                var sleeps = ThreadSleeps.Count();
                 step(number);
+                Volatile.Write(ref waitsForDisk, ThreadSleeps.Count() - sleeps > ThreadSleeps.WithoutDiskMax);
             }
 
             return number < count;

@@ -79,4 +79,26 @@ public sealed class FairLimiterTests
         Assert.True(await next >= startedAt.AddMilliseconds(200));
         Assert.True(await running);
     }
+
+    [Fact]
+    public async Task A_read_that_waits_for_the_disk_gets_further_threads_despite_writes()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems do not count a thread's sleeps.");
+        var limiter = new ExpensiveReadLimiter(Create(), getCommitIndex: () => 1, TimeProvider.System);
+        using var readers = new CountdownEvent(2);
+
+        await limiter.RunAsync(CallerOf("a"), () =>
+        {
+            limiter.RunSteps(count: 3, Step, onProgress: static () => { }, hasOtherClients: static () => true);
+            return true;
+        }, Stop);
+
+        void Step(int number)
+        {
+            for (var block = 0; block < 10; block++)
+                Thread.Sleep(1);
+            if (number > 0 && !readers.Signal())
+                Assert.True(readers.Wait(TimeSpan.FromMinutes(1), Stop), "The steps did not run at once.");
+        }
+    }
 }
