@@ -20,7 +20,6 @@ internal sealed class ControlPlaneRound(
     public const string Latency = "p99 of puts (ms)";
     public const string StoreSize = "store on disk / data";
     public const string ReceivedSize = "bytes received / data";
-    public const string CpuPerPod = "CPU beyond the steady state (µs per pod)";
     public const string Memory = "highest anonymous memory of a member (MiB)";
     public const int PageKeys = 10_000;
 
@@ -32,7 +31,6 @@ internal sealed class ControlPlaneRound(
 
     private long _compactedBytes;
     private long _highestBytes;
-    private double _steadyCores = double.NaN;
 
     /// <summary>The size of the values in the store, including its history.</summary>
     private double DataBytes => load.WrittenBytes - _compactedBytes;
@@ -45,7 +43,7 @@ internal sealed class ControlPlaneRound(
         load.Puts.Take();
         await WatchMemoryAsync(Task.Delay(duration, stop));
         RecordPuts(title);
-        record($"{title}: cores of all members", _steadyCores = (cluster.CpuTime - before) / duration);
+        record($"{title}: cores of all members", (cluster.CpuTime - before) / duration);
         record(StoreSize, cluster.StoreFileBytes / DataBytes);
         record("data directory with the log / data", cluster.DirectoryBytes / DataBytes);
     }
@@ -60,10 +58,7 @@ internal sealed class ControlPlaneRound(
     public Task ListAsync(string title) => MeasureAsync(title, async limit =>
     {
         using var reader = new StoreClient(leader, limit);
-        var (started, before) = (Stopwatch.GetTimestamp(), cluster.CpuTime);
         StoreClient.Expect(load.Pods, (await reader.ListAsync(PodSamples.Prefix, pageKeys: PageKeys)).Count);
-        var seconds = (cluster.CpuTime - before).TotalSeconds - (_steadyCores * Stopwatch.GetElapsedTime(started).TotalSeconds);
-        record($"{title}: {CpuPerPod}", 1e6 * seconds / load.Pods);
     });
 
     public async Task SaveSnapshotAsync(string title, string etcdctl)

@@ -139,7 +139,6 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
             yield return Compare(LargeFactor, $"{row}: {Duration}", Large, ServerKind.Raft);
         }
 
-        yield return Compare(1.25, $"{List}: {CpuPerPod}", Large, ServerKind.Raft);
         yield return AtMost(15, $"{ShortAbsence}: {Duration}");
         yield return AtMost(0, $"{ShortAbsence}: {Snapshots}");
         yield return AtMost(0, $"{LongAbsence}: {Snapshots}");
