@@ -7,12 +7,16 @@ namespace Raft.Server.Lifecycle;
 /// would keep all that its start or its last burst of work has left behind. Not thread-safe.
 /// </summary>
 /// <param name="pauseMax">The longest time for which a collection may stop the member.</param>
-internal sealed class IdleMemory(IProcessHeap heap, TimeSpan pauseMax)
+/// <param name="getRequests">Returns a number that grows with each write and each read.</param>
+internal sealed class IdleMemory(IProcessHeap heap, TimeSpan pauseMax, Func<long> getRequests)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     /// <summary>Heartbeats, probes and a few requests per second allocate less than this in one interval.</summary>
     private const long IdleBytesMax = 4 << 20;
+
+    /// <summary>A follower allocates little for a write, but its pause can still delay the client.</summary>
+    private const long IdleRequestsMax = 25;
 
     /// <summary>The growth of the heap that is worth a pause.</summary>
     private const long GrowthBytesMin = 8 << 20;
@@ -21,6 +25,7 @@ internal sealed class IdleMemory(IProcessHeap heap, TimeSpan pauseMax)
     private static readonly TimeSpan PausePerMebibyte = TimeSpan.FromMilliseconds(2.5);
 
     private long _allocatedBytes;
+    private long _requests;
     private long _leastBytes;
     private bool _knowsLiveSize;
 
@@ -28,7 +33,8 @@ internal sealed class IdleMemory(IProcessHeap heap, TimeSpan pauseMax)
     public void Check()
     {
         (var earlierBytes, _allocatedBytes) = (_allocatedBytes, heap.AllocatedBytes);
-        if (_allocatedBytes - earlierBytes > IdleBytesMax)
+        (var earlierRequests, _requests) = (_requests, getRequests());
+        if (_allocatedBytes - earlierBytes > IdleBytesMax || _requests - earlierRequests > IdleRequestsMax)
         {
             _knowsLiveSize = false;
             return;

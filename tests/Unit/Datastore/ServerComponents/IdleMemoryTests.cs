@@ -10,8 +10,9 @@ public sealed class IdleMemoryTests
 
     private readonly FakeHeap _heap = new();
     private readonly IdleMemory _memory;
+    private long _requests;
 
-    public IdleMemoryTests() => _memory = new(_heap, pauseMax: TimeSpan.FromMilliseconds(100));
+    public IdleMemoryTests() => _memory = new(_heap, pauseMax: TimeSpan.FromMilliseconds(100), () => _requests);
 
     [Fact]
     public void The_garbage_of_the_start_and_of_each_burst_is_returned_once()
@@ -32,6 +33,19 @@ public sealed class IdleMemoryTests
             Work(garbage: 0);
 
         Assert.Equal((0, 0, 0), (_heap.YoungCollections, _heap.BackgroundCollections, _heap.Shrinks));
+    }
+
+    [Fact]
+    public void A_member_with_steady_small_requests_is_not_paused()
+    {
+        Work(garbage: 20);
+        for (var interval = 0; interval < 100; interval++)
+        {
+            _requests += 400;
+            _memory.Check();
+        }
+
+        Assert.Equal(0, _heap.Shrinks);
     }
 
     [Fact]
