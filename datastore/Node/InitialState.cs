@@ -71,7 +71,12 @@ public static class InitialState
         directory.Set(members);
         directory.Write(transaction);
         var configuration = new Configuration([.. members.Select(member => new MemberId(member.ID))], []);
-        var files = state.HasRangeDeletions ? ClusterVersion.RangeDeletions : state.Compresses ? ClusterVersion.Compression : 0;
+
+        // A merge can remove the last range deletion at any time, so the source's version decides, and all members start at the same one.
+        var source = AppliedRecord.Read(store).ClusterVersion;
+        var files = source >= ClusterVersion.RangeDeletions || state.HasRangeDeletions ? ClusterVersion.RangeDeletions
+            : source >= ClusterVersion.Compression || state.Compresses ? ClusterVersion.Compression
+            : 0;
         var version = Math.Max(files, transaction.ClusterVersionMin);
         new AppliedRecord(Origin, configuration) { ClusterVersion = version }.Write(transaction);
         store.Commit(transaction);

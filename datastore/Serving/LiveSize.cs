@@ -37,17 +37,24 @@ public sealed class LiveSize
             (view, initial) = (_openView(), -_growth);
 
         using (view)
-        {
-            using var cursor = view.Reader.OpenCursor();
-            for (var hasCurrent = cursor.SeekAtOrAfter([0]); hasCurrent; hasCurrent = cursor.MoveNext())
-            {
-                onProgress();
-                initial += RecordSize.OfRecord(cursor.Key, cursor.Value);
-            }
-        }
+            initial += Measure(view, onProgress);
 
         lock (Gate)
             Publish(_initial = initial);
+    }
+
+    /// <summary>Returns the size of a view, by a scan.</summary>
+    public static long Measure(StoreView view, Action onProgress)
+    {
+        var bytes = 0L;
+        using var cursor = view.Reader.OpenCursor();
+        for (var hasCurrent = cursor.SeekAtOrAfter([0]); hasCurrent; hasCurrent = cursor.MoveNext())
+        {
+            onProgress();
+            bytes += RecordSize.OfRecord(cursor.Key, cursor.Value);
+        }
+
+        return bytes;
     }
 
     internal void Add(long growth, long obsoleteBytes)

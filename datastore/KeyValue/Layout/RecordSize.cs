@@ -16,11 +16,14 @@ internal static class RecordSize
 
     public static long OfChange(StoredChange change) => OfChange(change.Key, change.Replaced);
 
+    public static long OfAttachment(ReadOnlySpan<byte> userKey) => 1 + sizeof(long) + userKey.Length;
+
+    /// <summary>Counts only the keyspaces whose growth commits report, so that a scan agrees with them. The others stay small.</summary>
     public static long OfRecord(ReadOnlySpan<byte> storeKey, ReadOnlySpan<byte> value) => storeKey[0] switch
     {
         KeyLayout.Current or KeyLayout.Deleted => OfVersion(value),
         KeyLayout.Changes => OfChange(new StoredChange(value)),
-        KeyLayout.Values => 0,
-        _ => storeKey.Length + value.Length,
+        KeyLayout.Attachments or KeyLayout.Times => storeKey.Length + value.Length,
+        _ => 0,
     };
 }

@@ -217,6 +217,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
             overlay.Delete(KeyLayout.AttachedKey(old, key));
         if (lease != 0)
             overlay.Put(KeyLayout.AttachedKey(lease, key), ReadOnlyMemory<byte>.Empty);
+        overlay.LiveGrowth += ((lease == 0 ? 0 : 1) - (old == 0 ? 0 : 1)) * RecordSize.OfAttachment(key);
     }
 
     /// <summary>Returns the version that a put replaces, if any, and removes the key from the deleted keys.</summary>

@@ -23,7 +23,7 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
     /// <summary>The record of an empty store.</summary>
     public static AppliedRecord None { get; } = new(EntryId.Zero, Configuration.Empty);
 
-    /// <summary>The cluster version as of this entry. A restore resets it to the lowest version that can read the store.</summary>
+    /// <summary>The cluster version as of this entry. A restore lowers it to the version of the newest file format.</summary>
     public uint ClusterVersion { get; init; } = Protocol.ClusterVersion.Initial;
 
     private static ReadOnlySpan<byte> Key => "applied"u8;

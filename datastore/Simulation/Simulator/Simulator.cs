@@ -155,8 +155,11 @@ internal sealed class Simulator : ISimulator
                 && LatestConfiguration.Members.All(id => _cluster.FindRunning(id)?.Monitor.Applied == _cluster.Checker.LastApplied);
         });
         foreach (var id in LatestConfiguration.Members)
+        {
             _cluster.Checker.CheckState(
                 id, new EntryId(default, _cluster.Checker.LastApplied), StateHash.Of(_cluster.Find(id)!.Store.Present));
+            _cluster.Find(id)!.Monitor.CheckSizeInUse();
+        }
     }
 
     private bool IsAbandoned(long lease) => !_holders.Exists(holder => holder.Keeps(lease));

@@ -3,6 +3,7 @@
 using Raft.Consensus;
 using Raft.Node;
 using Raft.Node.Ports;
+using Raft.Serving;
 using Raft.Simulation.Checks;
 using Raft.Simulation.Disks;
 using Raft.World.Checks;
@@ -153,6 +154,16 @@ internal sealed class MemberMonitor(ClusterUnderTest cluster, SimulatedMember me
     }
 
     public void OnTick() => _ticks++;
+
+    /// <summary>The size in use must not depend on the starts, snapshots and sweeps that have led to a state.</summary>
+    public void CheckSizeInUse()
+    {
+        using var view = member.Node!.Store.OpenView();
+        var (reported, scanned) = (member.Node.Store.Live.Bytes, LiveSize.Measure(view, static () => { }));
+        SafetyChecker.Verify(
+            reported is null || reported == scanned, SafetyRule.InternalInvariant,
+            $"member {member.Id} reports {reported} bytes in use, but a scan finds {scanned}", member.Id);
+    }
 
     /// <summary>Called for each message that the member receives.</summary>
     public void OnMessage(MemberId from) => _lastMessageAt[from] = _ticks;

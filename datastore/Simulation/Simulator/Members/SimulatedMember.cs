@@ -245,6 +245,8 @@ internal sealed class SimulatedMember : INetworkHost
             Node.ReportSpace(_cluster.Components.Space(new(RoomBytes: long.MaxValue, SpareLogBytes: slack / 2, HeldLogBytes: slack)));
         if (Node.Store.Summaries.NeedsRefinement)
             Node.Store.Summaries.Refine(static () => { });
+        if (Node.Store.Live.Bytes is null)
+            Node.Store.Live.Scan(static () => { });
         Monitor.OnTick();
         PublishName();
         After(TickMilliseconds, Tick);

@@ -152,7 +152,7 @@ public sealed class LargeValueTests
 
             using var reopened = new ConcurrentStore(disk);
             reopened.Live.Scan(static () => { });
-            Assert.InRange(store.Live.Bytes!.Value - reopened.Live.Bytes!.Value, -100, 100); // the index is not tracked
+            Assert.Equal(reopened.Live.Bytes!.Value, store.Live.Bytes);
         }
     }
 

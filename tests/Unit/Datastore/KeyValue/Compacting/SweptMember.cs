@@ -16,7 +16,6 @@ internal sealed class SweptMember(List<Command> log, StoreSizes sizes, int upgra
     private readonly List<(InMemoryOrderedStore Disk, int Applied)> _durable = [];
     private ConcurrentStore? _store;
     private int _applied;
-    private long _uncountedBytes;
 
     public InMemoryOrderedStore Disk { get; } = new();
 
@@ -29,9 +28,9 @@ internal sealed class SweptMember(List<Command> log, StoreSizes sizes, int upgra
     public char? TooLongIn { get; init; }
 
     /// <summary>The size of the records of keys and their history, as the store reports it. Null before it has been measured.</summary>
-    public long? ReportedBytes => Store.Live.Bytes - _uncountedBytes;
+    public long? ReportedBytes => Store.Live.Bytes;
 
-    public long ActualBytes => SumOf(isCounted: true);
+    public long ActualBytes => Disk.Content.Sum(record => RecordSize.OfRecord(record.Key, record.Value));
 
     /// <summary>Applies the rest of the log in one batch.</summary>
     public void CatchUp()
@@ -53,11 +52,7 @@ internal sealed class SweptMember(List<Command> log, StoreSizes sizes, int upgra
         return step is not null;
     }
 
-    public void MeasureSize()
-    {
-        Store.Live.Scan(static () => { });
-        _uncountedBytes = SumOf(isCounted: false);
-    }
+    public void MeasureSize() => Store.Live.Scan(static () => { });
 
     /// <summary>Loses the memory and the latest batches.</summary>
     public void Crash(int lostBatches)
@@ -107,9 +102,4 @@ internal sealed class SweptMember(List<Command> log, StoreSizes sizes, int upgra
         using var cursor = Disk.OpenCursor();
         return cursor.SeekAtOrAfter(end) && cursor.Key[0] == end[0] ? [.. cursor.Key, 0] : end.ToArray();
     }
-
-    /// <summary>Commits count only some keyspaces. The others remain as they were measured.</summary>
-    private long SumOf(bool isCounted) => Disk.Content
-        .Where(record => record.Key[0] is KeyLayout.Current or KeyLayout.Deleted or KeyLayout.Changes or KeyLayout.Times == isCounted)
-        .Sum(record => RecordSize.OfRecord(record.Key, record.Value));
 }
