@@ -80,7 +80,7 @@ internal sealed class RequestPipeline
             pipeline.Use(fastPath.InvokeAsync);
         }
 
-        if (method is { Name: nameof(KvService.RangeStream) })
+        if (method is { Name: nameof(KvService.RangeStream) } or { FullName: "/etcdserverpb.Watch/Watch" })
         {
             pipeline.Use(CallDeadline.HideFromGrpcAsync);
         }

@@ -73,17 +73,22 @@ internal sealed class CallDeadline : ICaller
         };
     }
 
+    /// <summary>Cancels a source once the deadline and its margin have passed.</summary>
+    public void CancelAtEnd(CancellationTokenSource source)
+    {
+        if (Remaining + Margin is { } remaining)
+        {
+            source.CancelAfter(remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero);
+        }
+    }
+
     /// <summary>Runs a wait that ends when the client leaves, or when another token is canceled.</summary>
     /// <exception cref="OperationCanceledException">The client has canceled the call, or the other token was canceled.</exception>
     /// <exception cref="RpcException">The deadline has passed.</exception>
     public async ValueTask<T> WaitAsync<T>(Func<CancellationToken, ValueTask<T>> wait, CancellationToken other = default)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(_aborted, other);
-        if (Remaining + Margin is { } remaining)
-        {
-            ended.CancelAfter(remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero);
-        }
-
+        CancelAtEnd(ended);
         try
         {
             return await wait(ended.Token);

@@ -30,13 +30,15 @@ internal sealed class WatchService(
         var stopping = host.Stopping;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
+        using var expired = CancellationTokenSource.CreateLinkedTokenSource(ended.Token);
+        Call.Of(context).Deadline.CancelAtEnd(expired);
         try
         {
             using var accounting = new WatchAccounting(load, accounts, limits.WatchesPerStream, Call.Of(context).Caller);
             await using var session = new WatchSession(
-                member, options, requestStream, new WatchWriter(responseStream, context, scheduler, accounts, limits), scheduler,
+                member, options, requestStream, new WatchWriter(responseStream, context, scheduler, accounts, limits, ended.Token), scheduler,
                 new WatchAccess(member, callers, scheduler, audit, context.GetHttpContext()), accounting, metrics.WatchSends);
-            await session.RunAsync(ended.Token);
+            await session.RunAsync(expired.Token);
         }
         catch (Exception error) when (error is OperationCanceledException or IOException && !DataDamage.IsReportedBy(error))
         {
@@ -45,10 +47,15 @@ internal sealed class WatchService(
             {
                 throw RpcErrors.Create(NodeError.Stopped);
             }
+
+            if (expired.IsCancellationRequested && !ended.IsCancellationRequested)
+            {
+                throw new RpcException(CallDeadline.Exceeded);
+            }
         }
         catch (InvalidOperationException) when (context.Deadline <= DateTime.UtcNow)
         {
-            // At the deadline, gRPC completes the response before it cancels the call, and WatchWriter bypasses its lock.
+            // At the deadline of a JSON call, gRPC completes the response before it cancels the call, and WatchWriter bypasses its lock.
         }
     }
 }

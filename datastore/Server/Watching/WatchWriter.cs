@@ -12,9 +12,10 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Watching;
 
 /// <summary>Writes the responses of one watch stream. Small responses are flushed in batches, and large responses in chunks.</summary>
+/// <param name="interruption">Ends the stream even within a response. A deadline does not, so that its client gets a status.</param>
 internal sealed class WatchWriter(
     IServerStreamWriter<WatchFrame> responses, ServerCallContext context, WatchScheduler scheduler, CallerAccounts accounts,
-    LimitTable limits)
+    LimitTable limits, CancellationToken interruption)
 {
     /// <summary>The number of bytes that the stream writes before it yields to other work.</summary>
     private const int BytesPerYield = 16 * 1024;
@@ -36,6 +37,7 @@ internal sealed class WatchWriter(
         (int)Math.Clamp(limits.UnsentEventMemory.Capacity / 2 / Math.Max(1, accounts.Streams), BufferBytesMin, BufferBytesMax);
 
     /// <param name="moreFollows">Whether another response is ready. If so, this response may stay in the buffer.</param>
+    /// <param name="cancellation">Ends the stream before this response.</param>
     public async Task WriteAsync(WatchFrame frame, bool moreFollows, CancellationToken cancellation)
     {
         var bytes = frame.CalculateSize();
@@ -51,14 +53,14 @@ internal sealed class WatchWriter(
         {
             // The first response has no events, so gRPC sends the headers. Its writer costs too much for the others.
             responses.WriteOptions = CountAsBuffered(bytes, moreFollows) ? Buffered : Flushed;
-            await responses.WriteAsync(frame, cancellation);
+            await responses.WriteAsync(frame, interruption);
             return;
         }
 
         _metrics?.Sent(bytes);
         if (bytes > BufferBytes)
         {
-            await WriteInChunksAsync(frame, bytes, cancellation);
+            await WriteInChunksAsync(frame, bytes);
             _unflushedBytes = 0;
             return;
         }
@@ -70,7 +72,7 @@ internal sealed class WatchWriter(
         _body.Advance(MessageFrame.PrefixBytes + bytes);
         if (!CountAsBuffered(bytes, moreFollows))
         {
-            await _body.FlushAsync(cancellation);
+            await _body.FlushAsync(interruption);
         }
     }
 
@@ -86,10 +88,10 @@ internal sealed class WatchWriter(
     /// Applies backpressure within a response. With a whole copy for each stream, sending a 1.5 MiB event to 10,000 streams would need
     /// 15 GiB.
     /// </summary>
-    private async Task WriteInChunksAsync(WatchFrame frame, int bytes, CancellationToken cancellation)
+    private async Task WriteInChunksAsync(WatchFrame frame, int bytes)
     {
         // A client cannot read a status after a partial message, so an interrupted write resets the stream.
-        await using var reset = cancellation.Register(context.GetHttpContext().Abort);
+        await using var reset = interruption.Register(context.GetHttpContext().Abort);
         MessageFrame.WritePrefix(_body, bytes);
         frame.Head.WriteTo(_body);
         var free = BufferBytes;
@@ -101,14 +103,14 @@ internal sealed class WatchWriter(
                 _body.Write(rest.Span[..free]);
                 rest = rest[free..];
                 free = BufferBytes;
-                await _body.FlushAsync(cancellation);
-                await scheduler.YieldAsync(cancellation);
+                await _body.FlushAsync(interruption);
+                await scheduler.YieldAsync(interruption);
             }
 
             _body.Write(rest.Span);
             free -= rest.Length;
         }
 
-        await _body.FlushAsync(cancellation);
+        await _body.FlushAsync(interruption);
     }
 }
