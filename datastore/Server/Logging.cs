@@ -23,6 +23,7 @@ internal static class Logging
                 (line.SingleLine, line.UseUtcTimestamp, line.TimestampFormat) = (true, true, TimestampFormat + " ");
                 line.ColorBehavior = options.LogOutputs is ["default"] ? LoggerColorBehavior.Default : LoggerColorBehavior.Disabled;
             });
+            logging.ClearProviders().Services.AddSingleton<ConsoleLoggerProvider>().AddSingleton<ILoggerProvider, EscapingLoggerProvider>();
         }
 
         // A call that logs must not wait for an output that is not being read, which the audit log can fill within moments.
