@@ -118,8 +118,8 @@ internal static partial class LogMessages
     [LoggerMessage(24, LogLevel.Warning, "Failed to compact the store up to revision {Revision}; retrying in {Delay}: {Error}")]
     public static partial void AutoCompactionFailed(this ILogger logger, long revision, TimeSpan delay, string error);
 
-    [LoggerMessage(25, LogLevel.Warning, "Rejected the certificate {Subject}: {Reason}")]
-    public static partial void CertificateRefused(this ILogger logger, string subject, string reason);
+    [LoggerMessage(25, LogLevel.Warning, "Rejected the certificate {Subject}: {Reason} (connection with {Address})")]
+    public static partial void CertificateRefused(this ILogger logger, string subject, string reason, string address);
 
     [LoggerMessage(26, LogLevel.Warning, "Leadership transfer did not complete within {Timeout}; shutting down anyway")]
     public static partial void StoppingAsLeader(this ILogger logger, TimeSpan timeout);

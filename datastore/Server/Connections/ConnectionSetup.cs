@@ -80,13 +80,22 @@ internal static class ConnectionSetup
     public static void UseGracefulClose(this ListenOptions listen) =>
         listen.Use(next => connection => GracefulConnection.ServeAsync(connection, next));
 
+    /// <summary>Applies <see cref="UnsentResetFilter"/> to HTTP/2 connections. Call this last.</summary>
+    public static void IgnoreUnsentResets(this ListenOptions listen) => listen.Use(next => connection =>
+    {
+        if (connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol.Span.SequenceEqual("h2"u8) == true)
+            connection.Transport = new UnsentResetFilter(connection.Transport, TimeProvider.System);
+        return next(connection);
+    });
+
     /// <summary>
     /// Enables TLS and sends <c>close_notify</c> before closing a connection. Clients report an error if this alert is missing.
     /// </summary>
     /// <param name="turns">Null if handshakes never wait for each other.</param>
-    public static void UseTls(this ListenOptions listen, Func<SslServerAuthenticationOptions> options, HandshakeTurns? turns)
+    public static void UseTls(
+        this ListenOptions listen, Func<TlsHandshakeCallbackContext, SslServerAuthenticationOptions> options, HandshakeTurns? turns)
     {
-        var tls = new TlsHandshakeCallbackOptions { OnConnection = _ => new(options()) };
+        var tls = new TlsHandshakeCallbackOptions { OnConnection = handshake => new(options(handshake)) };
         if (turns is not null)
         {
             tls.HandshakeTimeout = TimeSpan.FromDays(1); // it includes the wait for a turn, and cannot be turned off
@@ -111,7 +120,8 @@ internal static class ConnectionSetup
     }
 
     /// <summary>Serves connections with and without TLS on one port.</summary>
-    public static void UseOptionalTls(this ListenOptions listen, Func<SslServerAuthenticationOptions> options, HandshakeTurns? turns)
+    public static void UseOptionalTls(
+        this ListenOptions listen, Func<TlsHandshakeCallbackContext, SslServerAuthenticationOptions> options, HandshakeTurns? turns)
     {
         // Kestrel builds the middleware from the last to the first, so the plain path is known when the first one is built.
         ConnectionDelegate? plain = null;

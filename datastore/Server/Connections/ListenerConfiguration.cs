@@ -74,11 +74,11 @@ internal static class ListenerConfiguration
 
             if (alsoServesHttp)
             {
-                listen.UseOptionalTls(() => certificates!.ForServer(protocols), turns);
+                listen.UseOptionalTls(handshake => certificates!.ForServer(protocols, handshake.Connection), turns);
             }
             else if (url.Scheme == "https")
             {
-                listen.UseTls(() => certificates!.ForServer(protocols), turns);
+                listen.UseTls(handshake => certificates!.ForServer(protocols, handshake.Connection), turns);
             }
 
             if (listener == Listeners.Peer)
@@ -90,6 +90,8 @@ internal static class ListenerConfiguration
             {
                 listen.Use(next => connection => HttpPreface.DetectAsync(connection, next));
             }
+
+            listen.IgnoreUnsentResets();
         }
 
         if (url.IsUnixSocket)

@@ -1,16 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Raft.Client.Connections;
 
 namespace Raft.Server.Tls;
 
+/// <param name="Name">The common name, or null if the caller has presented no certificate.</param>
+/// <param name="WasAccepted">Whether the connection was open when the certificate was revoked.</param>
+internal sealed record RefusedCertificate(EndPoint? Address, string? Name, string Reason, bool WasAccepted);
+
 /// <summary>
-/// Loads certificates from files. Changed files are reloaded, so a renewed certificate or a new revocation list applies to the next
-/// connection. If a changed file cannot be used, the previous contents stay in use.
+/// Loads certificates from files. Changed files are reloaded, so a renewed certificate applies to the next connection. The certificates,
+/// the CAs and the revocation list are reloaded separately, so that one unusable file holds back no other.
 /// </summary>
 /// <remarks>Sessions are never resumed, because a resumed one lacks the intermediate certificates that each check needs.</remarks>
 internal sealed class CertificateFiles
@@ -26,6 +32,14 @@ internal sealed class CertificateFiles
     private readonly SslProtocols _protocols;
     private readonly CipherSuitesPolicy? _ciphers;
     private readonly Lock _reading = new();
+    private readonly ReloadedFiles<X509Certificate2Collection> _authorities;
+    private readonly ReloadedFiles<SslStreamCertificateContext> _own;
+    private readonly ReloadedFiles<SslStreamCertificateContext?> _outgoing;
+    private readonly ReloadedFiles<RevocationLists> _revoked;
+
+    /// <summary>Null without a revocation list.</summary>
+    private readonly OpenConnections? _connections;
+
     private Loaded _loaded;
     private long _lastCheck;
 
@@ -34,17 +48,26 @@ internal sealed class CertificateFiles
     {
         policy ??= new();
         (_protocols, _ciphers, _refusals) = (policy.Protocols, policy.CreateCipherPolicy(), new RefusalLog(logger));
-        _files = files;
-        _logger = logger;
-        _loaded = Load();
+        (_files, _logger) = (files, logger);
+        _authorities = new([files.TrustedCaFile], LoadAuthorities, logger);
+        _own = new([files.CertificateFile, files.KeyFile], () => LoadPair(files.CertificateFile, files.KeyFile), logger);
+        _outgoing = new(
+            [files.ClientCertificateFile, files.ClientKeyFile],
+            () => files.ClientCertificateFile.Length > 0 ? LoadPair(files.ClientCertificateFile, files.ClientKeyFile) : null, logger);
+        _revoked = new([files.RevocationListFile], LoadRevocations, logger);
+        _connections = files.RevocationListFile.Length > 0 ? new() : null;
+        _loaded = Combine();
         _lastCheck = Environment.TickCount64;
     }
 
     private sealed record Loaded(
-        byte[] Content, SslStreamCertificateContext Certificate, SslStreamCertificateContext? ClientCertificate, CertificateCheck Check);
+        SslStreamCertificateContext Certificate, SslStreamCertificateContext? ClientCertificate, CertificateCheck Check);
+
+    /// <summary>Hears of each caller whose certificate is refused.</summary>
+    public Action<RefusedCertificate>? Refused { get; set; }
 
     /// <summary>Creates the TLS options for a listener.</summary>
-    public SslServerAuthenticationOptions ForServer(HttpProtocols protocols)
+    public SslServerAuthenticationOptions ForServer(HttpProtocols protocols, ConnectionContext? connection = null)
     {
         var current = Current();
         return new SslServerAuthenticationOptions
@@ -52,8 +75,8 @@ internal sealed class CertificateFiles
             ServerCertificateContext = current.Certificate,
             ClientCertificateRequired = _files.DemandsCertificate,
             CertificateChainPolicy = TrustedAuthorities.CreateEmptyPolicy(),
-            RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
-                _refusals.Accepts(certificate, current.Check.CheckClient(certificate as X509Certificate2, chain)),
+            RemoteCertificateValidationCallback = (stream, certificate, presented, _) =>
+                AcceptsCaller(current.Check, (SslStream)stream, certificate as X509Certificate2, presented, connection),
             AllowTlsResume = false,
             EnabledSslProtocols = _protocols,
             CipherSuitesPolicy = _ciphers,
@@ -74,58 +97,104 @@ internal sealed class CertificateFiles
         {
             ClientCertificateContext = current.ClientCertificate ?? current.Certificate,
             CertificateChainPolicy = TrustedAuthorities.CreateSystemPolicy(),
-            RemoteCertificateValidationCallback = (stream, certificate, chain, errors) => _refusals.Accepts(
-                certificate, current.Check.CheckServer(certificate as X509Certificate2, chain, ((SslStream)stream).TargetHostName, errors)),
+            RemoteCertificateValidationCallback = (stream, certificate, presented, errors) =>
+                AcceptsPeer(current.Check, (SslStream)stream, certificate as X509Certificate2, presented, errors),
             AllowTlsResume = false,
             EnabledSslProtocols = _protocols,
             CipherSuitesPolicy = _ciphers,
         };
     }
 
+    /// <summary>Closes the connections whose certificate, or one of whose CAs, the revocation list now contains.</summary>
+    public void CloseRevoked() => _connections?.CloseRevoked(Current().Check);
+
+    private bool AcceptsCaller(
+        CertificateCheck check, SslStream stream, X509Certificate2? certificate, X509Chain? presented, ConnectionContext? connection)
+    {
+        List<CertificateId>? chain = _connections is null ? null : [];
+        var refusal = check.CheckClient(certificate, presented, chain);
+        if (refusal is null && chain is not [_, ..])
+            return true;
+
+        var (subject, name) = (certificate?.Subject, certificate?.GetNameInfo(X509NameType.SimpleName, forIssuer: false));
+        if (refusal is not null)
+        {
+            Report(refusal, wasAccepted: false);
+            return false;
+        }
+
+        _connections!.Add(stream, chain!, reason =>
+        {
+            connection?.Abort(new(reason));
+            Report(reason, wasAccepted: true);
+        });
+        return true;
+
+        void Report(string reason, bool wasAccepted)
+        {
+            _refusals.Add(subject, reason, connection?.RemoteEndPoint?.ToString());
+            Refused?.Invoke(new(connection?.RemoteEndPoint, name, reason, wasAccepted));
+        }
+    }
+
+    private bool AcceptsPeer(
+        CertificateCheck check, SslStream stream, X509Certificate2? certificate, X509Chain? presented, SslPolicyErrors errors)
+    {
+        var (chain, subject, host) = (new List<CertificateId>(), certificate?.Subject, stream.TargetHostName);
+        if (check.CheckServer(certificate, presented, host, errors, chain) is { } refusal)
+        {
+            _refusals.Add(subject, refusal, host);
+            return false;
+        }
+
+        _connections?.Add(stream, chain, reason =>
+        {
+            stream.Dispose();
+            _refusals.Add(subject, reason, host);
+        });
+        return true;
+    }
+
     private Loaded Current()
     {
         lock (_reading)
         {
-            if (Environment.TickCount64 - _lastCheck < CheckInterval.TotalMilliseconds)
+            if (Environment.TickCount64 - _lastCheck >= CheckInterval.TotalMilliseconds)
             {
-                return _loaded;
-            }
-
-            _lastCheck = Environment.TickCount64;
-            try
-            {
-                if (!ReadAll().AsSpan().SequenceEqual(_loaded.Content))
-                {
-                    _loaded = Load();
-                    _logger.CertificateReloaded(_files.CertificateFile);
-                }
-            }
-            catch (CertificateException error)
-            {
-                _logger.CertificateNotReloaded(_files.CertificateFile, error.Message);
+                _lastCheck = Environment.TickCount64;
+                if (_authorities.Reload() | _own.Reload() | _outgoing.Reload() | _revoked.Reload())
+                    _loaded = Combine();
             }
 
             return _loaded;
         }
     }
 
-    private Loaded Load()
+    private Loaded Combine()
     {
-        var content = ReadAll();
+        var (own, authorities) = (_own.Value, _authorities.Value);
+        return new(
+            SslStreamCertificateContext.Create(
+                own.TargetCertificate, [.. own.IntermediateCertificates], offline: true, Announce(authorities)),
+            _outgoing.Value,
+            new CertificateCheck(_files, new(authorities, _files.TrustedCaFile), _revoked.Value));
+    }
+
+    private X509Certificate2Collection LoadAuthorities()
+    {
         var authorities = _files.TrustedCaFile.Length > 0 ? PemFiles.ReadCertificates(_files.TrustedCaFile) : [];
-        var own = LoadPair(_files.CertificateFile, _files.KeyFile, Announce(authorities));
-        var outgoing = _files.ClientCertificateFile.Length > 0 ? LoadPair(_files.ClientCertificateFile, _files.ClientKeyFile) : null;
-        var revoked = _files.RevocationListFile.Length > 0
-            ? PemFiles.Use(_files.RevocationListFile, file => RevocationLists.Parse(File.ReadAllBytes(file)))
-            : RevocationLists.Empty;
-
         foreach (var authority in authorities)
-        {
             WarnIfExpired(_files.TrustedCaFile, authority.Subject, authority.NotAfter);
-        }
+        return authorities;
+    }
 
+    private RevocationLists LoadRevocations()
+    {
+        var revoked = _files.RevocationListFile.Length > 0
+            ? PemFiles.Use(_files.RevocationListFile, static file => RevocationLists.Parse(File.ReadAllBytes(file)))
+            : RevocationLists.Empty;
         WarnIfExpired(_files.RevocationListFile, "revocation list", revoked.NextUpdate ?? DateTimeOffset.MaxValue);
-        return new Loaded(content, own, outgoing, new CertificateCheck(_files, new(authorities, _files.TrustedCaFile), revoked));
+        return revoked;
     }
 
     /// <summary>Names the CAs in the handshake, so that a client with several certificates can choose.</summary>
@@ -134,9 +203,9 @@ internal sealed class CertificateFiles
             ? SslCertificateTrust.CreateForX509Collection(authorities, sendTrustInHandshake: true)
             : null;
 
-    private SslStreamCertificateContext LoadPair(string certificateFile, string keyFile, SslCertificateTrust? trust = null)
+    private SslStreamCertificateContext LoadPair(string certificateFile, string keyFile)
     {
-        var pair = PemFiles.ReadPair(certificateFile, keyFile, trust);
+        var pair = PemFiles.ReadPair(certificateFile, keyFile);
 
         // An expired certificate does not prevent startup, because the clock may still be wrong shortly after boot.
         WarnIfExpired(certificateFile, pair.TargetCertificate.Subject, pair.TargetCertificate.NotAfter);
@@ -149,17 +218,6 @@ internal sealed class CertificateFiles
         {
             _logger.CertificateExpired(file, subject, expiry);
         }
-    }
-
-    private byte[] ReadAll()
-    {
-        using var content = new MemoryStream();
-        foreach (var file in _files.All)
-        {
-            content.Write(PemFiles.Use(file, File.ReadAllBytes));
-        }
-
-        return content.ToArray();
     }
 }
 

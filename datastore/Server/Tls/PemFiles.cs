@@ -18,7 +18,7 @@ internal static class PemFiles
         return certificates.Count > 0 ? certificates : throw new CryptographicException("the file contains no certificate in PEM format");
     });
 
-    public static SslStreamCertificateContext ReadPair(string certificateFile, string keyFile, SslCertificateTrust? trust = null)
+    public static SslStreamCertificateContext ReadPair(string certificateFile, string keyFile)
     {
         var certificates = ReadCertificates(certificateFile);
         var leaf = Use(keyFile, key => certificates[0].GetKeyAlgorithm() switch
@@ -31,7 +31,7 @@ internal static class PemFiles
         });
 
         certificates.RemoveAt(0);
-        return SslStreamCertificateContext.Create(leaf, certificates, offline: true, trust);
+        return SslStreamCertificateContext.Create(leaf, certificates, offline: true);
     }
 
     public static T Use<T>(string file, Func<string, T> read)

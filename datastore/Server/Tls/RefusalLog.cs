@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Security.Cryptography.X509Certificates;
-
 namespace Raft.Server.Tls;
 
 /// <summary>Logs each refusal once per minute, and only a few different ones, because anyone who can connect can cause them.</summary>
@@ -13,11 +11,9 @@ internal sealed class RefusalLog(ILogger logger)
     private readonly HashSet<(string, string)> _logged = [];
     private long _windowEnd;
 
-    /// <summary>Returns true if the refusal is null.</summary>
-    public bool Accepts(X509Certificate? certificate, string? refusal)
+    /// <param name="other">The address or the host of the other side.</param>
+    public void Add(string? subject, string refusal, string? other)
     {
-        if (refusal is null)
-            return true;
         lock (_logged)
         {
             if (Environment.TickCount64 >= _windowEnd)
@@ -26,13 +22,11 @@ internal sealed class RefusalLog(ILogger logger)
                 _windowEnd = Environment.TickCount64 + WindowMs;
             }
 
-            var subject = certificate?.Subject ?? "of a client";
+            subject ??= "of a client";
             if (_logged.Count < MessagesMax && _logged.Add((subject, refusal)))
-                logger.CertificateRefused(Printable(subject), Printable(refusal));
+                logger.CertificateRefused(Shorten(subject), Shorten(refusal), other ?? "local");
         }
-
-        return false;
     }
 
-    private static string Printable(string text) => string.Concat(text.Take(500).Where(character => !char.IsControl(character)));
+    private static string Shorten(string text) => text[..Math.Min(text.Length, 500)];
 }

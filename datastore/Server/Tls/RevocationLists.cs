@@ -7,6 +7,16 @@ using Raft.Client.Connections;
 
 namespace Raft.Server.Tls;
 
+/// <summary>Identifies a certificate. Serial numbers are only unique within one CA.</summary>
+/// <param name="SerialNumber">In hexadecimal, without the leading zeros that the DER encoding may add.</param>
+internal readonly record struct CertificateId(string Issuer, string SerialNumber)
+{
+    public static CertificateId Of(X509Certificate2 certificate) => Of(certificate.IssuerName.Name, certificate.SerialNumberBytes.Span);
+
+    public static CertificateId Of(string issuer, ReadOnlySpan<byte> serialNumber) =>
+        new(issuer, Convert.ToHexString(serialNumber.TrimStart((byte)0)));
+}
+
 /// <summary>
 /// The revoked certificates listed in a CRL file (RFC 5280, section 5). The file contains either one list in DER format or any number of
 /// lists in PEM format. As in etcd, the file is trusted: signatures and dates are not checked.
@@ -15,9 +25,7 @@ internal sealed class RevocationLists
 {
     private const string PemLabel = "X509 CRL";
 
-    /// <summary>The revoked certificates. Each entry includes the issuer, because serial numbers are only unique within one CA.</summary>
-    private readonly HashSet<(string Issuer, string SerialNumber)> _revoked = [];
-
+    private readonly HashSet<CertificateId> _revoked = [];
     private bool _isRead;
 
     public static RevocationLists Empty { get; } = new();
@@ -57,8 +65,7 @@ internal sealed class RevocationLists
         return lists._isRead ? lists : throw new CryptographicException($"the file contains no PEM block with the label {PemLabel}");
     }
 
-    public bool Contains(X509Certificate2 certificate) =>
-        _revoked.Contains((certificate.IssuerName.Name, Text(certificate.SerialNumberBytes.Span)));
+    public bool Contains(CertificateId certificate) => _revoked.Contains(certificate);
 
     private void Add(ReadOnlyMemory<byte> encoded)
     {
@@ -82,7 +89,7 @@ internal sealed class RevocationLists
             var entries = list.ReadSequence();
             while (entries.HasData)
             {
-                _revoked.Add((issuer, Text(entries.ReadSequence().ReadIntegerBytes().Span)));
+                _revoked.Add(CertificateId.Of(issuer, entries.ReadSequence().ReadIntegerBytes().Span));
             }
         }
 
@@ -91,7 +98,4 @@ internal sealed class RevocationLists
 
     private static DateTimeOffset ReadTime(AsnReader reader) =>
         reader.PeekTag() == Asn1Tag.UtcTime ? reader.ReadUtcTime() : reader.ReadGeneralizedTime();
-
-    /// <summary>Formats a serial number without leading zeros, which the DER encoding may add.</summary>
-    private static string Text(ReadOnlySpan<byte> serialNumber) => Convert.ToHexString(serialNumber.TrimStart((byte)0));
 }

@@ -90,6 +90,23 @@ public sealed class CertificateFilesTests : IDisposable
         Assert.True(await AcceptsAsync(files, "bob"));
     }
 
+    [Theory]
+    [InlineData("server.key")]
+    [InlineData("ca.crt")]
+    public async Task A_broken_file_does_not_hold_back_a_revocation(string broken)
+    {
+        Revoke("bob");
+        var log = new EventLog();
+        var files = new CertificateFiles(Files with { RevocationListFile = GetPath("revoked.crl") }, log);
+
+        await File.WriteAllTextAsync(GetPath(broken), "broken", Stop);
+        Revoke("alice");
+
+        await Until.TrueAsync("the certificate is rejected", async () => !await AcceptsAsync(files, "alice"));
+        Assert.True(await AcceptsAsync(files, "bob"));
+        Assert.Contains(nameof(LogMessages.CertificateNotReloaded), log.Events);
+    }
+
     [Fact]
     public async Task Loads_DER_encoded_CRLs_and_files_with_several_CRLs()
     {
