@@ -72,8 +72,14 @@ internal static class ServerApplication
             sockets.Backlog = ushort.MaxValue; // the kernel applies its own maximum
             sockets.CreateBoundListenSocket = bind;
         });
-        builder.WebHost.ConfigureKestrel(
-            kestrel => ListenerConfiguration.Configure(kestrel, options, clientCertificates, peerCertificates));
+        CertificateFiles[] certificates = [.. new[] { clientCertificates, peerCertificates }.OfType<CertificateFiles>()];
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            foreach (var files in certificates)
+                files.Refused = kestrel.ApplicationServices.GetRequiredService<AuditLog>().AddRefusal;
+            ListenerConfiguration.Configure(kestrel, options, clientCertificates, peerCertificates);
+        });
+        builder.Services.AddHostedService(_ => new RevocationCheck(certificates, TimeProvider.System));
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(_ => new BlockPool(options.Memory.IdleBufferBytes));
         builder.Services.AddSingleton(new PeerCertificates(peerCertificates));
         builder.Services.AddSingleton(tokenSigning);

@@ -5,6 +5,7 @@ using Grpc.Core;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
 using Raft.Server.Limits;
+using Raft.Server.Tls;
 
 namespace Raft.Server.Auditing;
 
@@ -42,6 +43,9 @@ internal sealed record AuditEntry(AuditClass Class, string Method, AuditResult R
     public Caller? Caller { get; init; }
 
     public CallerProof Proof { get; init; }
+
+    /// <summary>Replaces the caller if a connection has been refused or closed.</summary>
+    public RefusedCertificate? Certificate { get; init; }
 
     /// <summary>The users that exist.</summary>
     public AuthState? Auth { get; init; }

@@ -2,12 +2,14 @@
 
 using System.Buffers;
 using System.Globalization;
+using System.Net;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Grpc.Core;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
+using Raft.Server.Limits;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Auditing;
@@ -84,6 +86,14 @@ internal static class AuditLine
 
     private static void WriteCaller(Utf8JsonWriter json, AuditEntry entry)
     {
+        if (entry.Certificate is { } refused)
+        {
+            var address = refused.Address as IPEndPoint;
+            WriteText(json, "certificate"u8, refused.Name);
+            json.WriteString(Names.Address, Caller.NameOf(address?.Address));
+            json.WriteNumber(Names.Port, address?.Port ?? 0);
+        }
+
         if (entry.Caller is not { } caller)
             return;
 

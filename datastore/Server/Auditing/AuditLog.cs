@@ -2,10 +2,12 @@
 
 using System.Text.Json;
 using Google.Protobuf;
+using Grpc.Core;
 using Raft.KeyValue;
 using Raft.Metrics;
 using Raft.Protocol.Etcd;
 using Raft.Server.Options;
+using Raft.Server.Tls;
 
 namespace Raft.Server.Auditing;
 
@@ -70,6 +72,13 @@ internal sealed class AuditLog : IDisposable
     public void AddEvent(string name, long revision = 0, IMessage? request = null) =>
         Add(new(AuditClass.Administration, $"Member/{name}") { Revision = revision, Request = request });
 
+    public void AddRefusal(RefusedCertificate certificate) =>
+        Add(new(AuditClass.Denial, certificate.WasAccepted ? "TLS/Close" : "TLS/Handshake", AuditResult.Denied)
+        {
+            Certificate = certificate,
+            Status = new(StatusCode.Unauthenticated, certificate.Reason),
+        });
+
     /// <inheritdoc cref="Node.NodePorts.LeaseRevoked"/>
     public void AddRevocation(long lease, RevokedKeys keys, bool hasExpired) =>
         Add(new(AuditClass.Write, hasExpired ? "Lease/Expire" : "Lease/ContinueRevocation")
@@ -112,7 +121,7 @@ internal sealed class AuditLog : IDisposable
         {
             try
             {
-                output.Write(lines);
+                output.Write(ref lines);
                 _firstWrite.TrySetResult(null);
                 return;
             }

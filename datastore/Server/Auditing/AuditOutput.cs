@@ -14,11 +14,13 @@ internal sealed class AuditOutput(string name) : IDisposable
         _ => 0,
     };
 
+    private readonly AuditAppender _appender = new();
     private Stream? _stream;
 
     /// <summary>Appends whole lines. A file is opened for each call, so that logrotate can rename it without a signal.</summary>
-    /// <exception cref="IOException">A file has received none of the lines.</exception>
-    public void Write(ReadOnlySpan<byte> lines)
+    /// <param name="lines">After a failure, the lines that must be written again.</param>
+    /// <exception cref="IOException">The destination is full or has failed.</exception>
+    public void Write(ref ReadOnlySpan<byte> lines)
     {
         try
         {
@@ -30,7 +32,7 @@ internal sealed class AuditOutput(string name) : IDisposable
                         console.Write(lines);
                     break;
                 case FileStream { CanSeek: true } file:
-                    Append(file, lines);
+                    _appender.Append(file, ref lines);
                     Dispose();
                     break;
                 case var pipe:
@@ -49,20 +51,6 @@ internal sealed class AuditOutput(string name) : IDisposable
     {
         _stream?.Dispose();
         _stream = null;
-    }
-
-    private static void Append(FileStream file, ReadOnlySpan<byte> lines)
-    {
-        var end = file.Position;
-        try
-        {
-            file.Write(lines);
-        }
-        catch when (file.Length > end)
-        {
-            file.SetLength(end); // a full disk has taken a part of a line
-            throw;
-        }
     }
 
     /// <summary>The console's stream ignores that the reader of a pipe has left. A file needs it, because it shares the position.</summary>

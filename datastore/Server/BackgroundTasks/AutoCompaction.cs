@@ -2,10 +2,8 @@
 
 using Grpc.Core;
 using Raft.KeyValue;
-using Raft.KeyValue.Auth;
 using Raft.Node;
-using Raft.Protocol.Etcd;
-using Raft.Protocol.V1;
+using Raft.Server.Auditing;
 using Raft.Server.Options;
 using Raft.Storage;
 
@@ -103,7 +101,7 @@ internal sealed class AutoCompaction(AutoCompactionPolicy policy, ICompactionTar
 }
 
 /// <summary>Adapts a running node for automatic compaction.</summary>
-internal sealed class NodeCompactionTarget(Node.Node node, DataDirectory directory) : ICompactionTarget
+internal sealed class NodeCompactionTarget(Node.Node node, OwnActions actions, DataDirectory directory) : ICompactionTarget
 {
     public bool IsLeader => node.Status.IsLeader;
 
@@ -124,12 +122,7 @@ internal sealed class NodeCompactionTarget(Node.Node node, DataDirectory directo
     {
         try
         {
-            var result = await node.ProposeAsync(new Command
-            {
-                Compact = new CompactionRequest { Revision = revision },
-                Identity = new AuthIdentity { User = AuthState.Root },
-            });
-            return GetProblem(result.Error);
+            return GetProblem((await actions.CompactAsync(revision)).Error);
         }
         catch (Exception error) when (error is RequestRejectedException or RpcException)
         {

@@ -5,6 +5,7 @@ using Raft.Consensus;
 using Raft.KeyValue;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Auditing;
 using Raft.Transport;
 
 namespace Raft.Server.BackgroundTasks;
@@ -13,7 +14,8 @@ namespace Raft.Server.BackgroundTasks;
 /// Detects corruption by comparing hashes of the members' data. A starting member checks itself before it serves clients, and the leader
 /// checks all members periodically (etcd: <c>--initial-corrupt-check</c> and <c>--corrupt-check-time</c>).
 /// </summary>
-internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, PeerTransport transport, ulong self, ILogger logger)
+internal sealed class CorruptionCheck(
+    Node.Node node, OwnActions actions, StateHashing hashing, PeerTransport transport, ulong self, ILogger logger)
 {
     /// <summary>The minimum pause after a check, as a multiple of its duration, so that large stores are checked less often.</summary>
     private const int PauseFactor = 20;
@@ -177,10 +179,7 @@ internal sealed class CorruptionCheck(Node.Node node, StateHashing hashing, Peer
             }
         }
 
-        await node.ProposeAsync(new Command
-        {
-            Alarm = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = member, Alarm = AlarmType.Corrupt },
-        });
+        await actions.RaiseAlarmAsync(AlarmType.Corrupt, member);
     }
 
     /// <summary>Requests hashes from all peers. Peers that do not respond in time are omitted from the result.</summary>

@@ -89,7 +89,7 @@ internal static class MemberStart
         };
         var node = new Node.Node(MemberConfiguration.CreateNodeOptions(options, limits, identity), ports, recovered);
         var isRestored = identity.FormedCluster && node.Status.Consensus.Last == InitialState.Origin && node.Store.Revision > 1;
-        member = new RunningMember(identity, log, store, transport, loop, node, spaceWait, options, limits, time, loggers)
+        member = new RunningMember(identity, log, store, transport, loop, node, spaceWait, options, limits, audit, time, loggers)
         {
             RestoredRevision = isRestored ? node.Store.Revision : null,
         };

@@ -52,12 +52,13 @@ internal static class MemberTasks
         });
         tasks.Start(
             "Automatic compaction",
-            stop => AutoCompaction.RunAsync(options.AutoCompaction, new NodeCompactionTarget(node, directory), time, logger, stop));
+            stop => AutoCompaction.RunAsync(
+                options.AutoCompaction, new NodeCompactionTarget(node, member.Actions, directory), time, logger, stop));
         if (options.RaisesClusterVersion)
         {
             tasks.StartPeriodic(
                 "Raising the cluster version",
-                stop => node.Status.IsLeader ? node.RaiseClusterVersionAsync(stop).WaitAsync(stop) : Task.CompletedTask);
+                stop => node.Status.IsLeader ? member.Actions.RaiseClusterVersionAsync(stop) : Task.CompletedTask);
         }
 
         if (options.CorruptCheckTime > TimeSpan.Zero)

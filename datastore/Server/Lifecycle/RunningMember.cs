@@ -3,6 +3,7 @@
 using Raft.Consensus;
 using Raft.Node;
 using Raft.Protocol.V1;
+using Raft.Server.Auditing;
 using Raft.Server.BackgroundTasks;
 using Raft.Server.Limits;
 using Raft.Server.Options;
@@ -28,7 +29,7 @@ internal sealed class RunningMember : IAsyncDisposable
 
     public RunningMember(
         MemberIdentity identity, WriteAheadLog log, RocksStore store, PeerTransport transport, NodeLoop loop, Node.Node node,
-        SpaceWait spaceWait, ServerOptions options, LimitTable limits, TimeProvider time, ILoggerFactory loggers)
+        SpaceWait spaceWait, ServerOptions options, LimitTable limits, AuditLog audit, TimeProvider time, ILoggerFactory loggers)
     {
         (Identity, _log, Store, _transport, _loop, Node) = (identity, log, store, transport, loop, node);
         _logger = loggers.CreateLogger<RunningMember>();
@@ -42,7 +43,8 @@ internal sealed class RunningMember : IAsyncDisposable
         Hashing = new StateHashing(node, store.Damage, Pace, limits);
         Tasks = new BackgroundTaskRunner(time, _logger);
         _spaceWait = spaceWait;
-        Space = new SpaceKeeper(node, store, () => log.SpareBytes, options.QuotaBackendBytes, time, _logger);
+        Actions = new OwnActions(node, audit);
+        Space = new SpaceKeeper(node, Actions, store, () => log.SpareBytes, options.QuotaBackendBytes, time, _logger);
         Attributes = new AttributePublisher(
             new MemberAttributes
             {
@@ -52,7 +54,7 @@ internal sealed class RunningMember : IAsyncDisposable
             },
             () => node.Members, command => node.ProposeAsync(command));
         Health = new MemberHealth(node, loop, transport, options.ElectionTimeout, _logger);
-        Corruption = new CorruptionCheck(node, Hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
+        Corruption = new CorruptionCheck(node, Actions, Hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
     }
 
     public MemberIdentity Identity { get; }
@@ -75,6 +77,8 @@ internal sealed class RunningMember : IAsyncDisposable
     public MemberHealth Health { get; }
 
     public BackgroundTaskRunner Tasks { get; }
+
+    public OwnActions Actions { get; }
 
     public SpaceKeeper Space { get; }
 

@@ -3,6 +3,7 @@
 using Raft.Consensus;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Auditing;
 using Raft.Storage.Ordered;
 
 namespace Raft.Server.Space;
@@ -18,6 +19,7 @@ internal sealed class SpaceKeeper
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private readonly Node.Node _node;
+    private readonly OwnActions _actions;
     private readonly RocksStore _files;
     private readonly Func<long> _getSpareLogBytes;
     private readonly long _quotaBytes;
@@ -34,8 +36,11 @@ internal sealed class SpaceKeeper
     private long? _warnedAt;
     private long? _stalledFileBytes;
 
-    public SpaceKeeper(Node.Node node, RocksStore files, Func<long> getSpareLogBytes, long quotaBytes, TimeProvider time, ILogger logger)
+    public SpaceKeeper(
+        Node.Node node, OwnActions actions, RocksStore files, Func<long> getSpareLogBytes, long quotaBytes, TimeProvider time,
+        ILogger logger)
     {
+        _actions = actions;
         (_node, _files, _getSpareLogBytes, _quotaBytes, _time, _logger) = (node, files, getSpareLogBytes, quotaBytes, time, logger);
         Rewrites = new(files, node.Store, node.WaitForCompactionAsync, Report, time, logger);
     }
@@ -80,7 +85,7 @@ internal sealed class SpaceKeeper
         _wasCatchingUp = plan.IsCatchingUp;
         if (plan.Rewrite != RewriteReason.None && isIdle)
         {
-            _rewrite = RunAsync("Reclaiming space", () => RewriteAsync(plan.Rewrite, stop), stop);
+            _rewrite = RunAsync("Reclaiming space", () => _actions.DefragmentAsync(RewriteAsync(plan.Rewrite, stop)), stop);
         }
 
         if (plan.ExceedsQuota && !hasOwnAlarm && !wasRaising && _node.Status.Consensus.Leader != MemberId.None)
@@ -137,15 +142,7 @@ internal sealed class SpaceKeeper
         _ => Rewrites.DefragmentAsync("it contains garbage", stop),
     };
 
-    private Task RaiseAlarmAsync() => _node.ProposeAsync(new Command
-    {
-        Alarm = new()
-        {
-            Action = AlarmRequest.Types.AlarmAction.Activate,
-            MemberID = _node.Status.Consensus.Id.Value,
-            Alarm = AlarmType.Nospace,
-        },
-    });
+    private Task RaiseAlarmAsync() => _actions.RaiseAlarmAsync(AlarmType.Nospace, _node.Status.Consensus.Id.Value);
 
     private async Task RunAsync(string name, Func<Task> work, CancellationToken stop)
     {

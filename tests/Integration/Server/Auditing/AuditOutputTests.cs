@@ -70,8 +70,33 @@ public sealed class AuditOutputTests : IDisposable
         await kv.DeleteRangeAsync(new() { Key = ByteString.CopyFromUtf8("key") });
 
         await _log.AwaitAsync("KV/DeleteRange");
-        Assert.Single(_log.Lines);
+        Assert.DoesNotContain(_log.Lines, line => (string?)line["method"] == "KV/Put");
         Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(_log.Path) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
+    }
+
+    [Fact]
+    public async Task Members_that_share_a_file_lose_no_line()
+    {
+        await using var cluster = await LocalCluster.StartAsync(size: 3, _log.Options("writes"));
+
+        await Parallel.ForAsync(0, 3_000, new ParallelOptions { MaxDegreeOfParallelism = 6 }, async (number, _) =>
+            await new KV.KVClient(cluster.GetChannel(cluster.Members[number % 3]))
+                .PutAsync(new() { Key = ByteString.CopyFromUtf8("key") }));
+        await Task.WhenAll(cluster.Members.Select(member => member.Process!.TerminateAsync()));
+
+        Assert.Equal(
+            Enumerable.Range(2, 3_000),
+            _log.Lines.Where(line => line["changed"] is not null).Select(line => (int)line["revision"]!).Order());
+    }
+
+    [Fact]
+    public async Task A_line_that_a_power_loss_has_torn_does_not_swallow_the_next()
+    {
+        await File.WriteAllTextAsync(_log.Path, """{"audit":"wri""");
+
+        await (await InProcessServer.StartAsync(_log.Options("administration"))).DisposeAsync();
+
+        Assert.Equal("Member/Start", (string?)JsonNode.Parse((await File.ReadAllLinesAsync(_log.Path))[1])!["method"]);
     }
 
     [Fact]
@@ -97,6 +122,7 @@ public sealed class AuditOutputTests : IDisposable
     [Trait("Needs", "programs")]
     public async Task The_commands_of_the_guide_find_a_deletion_in_rotated_files()
     {
+        const string Rotate = """gzip a/audit.log; echo '{"audit":"wri' > a/audit.log""";
         var folder = Path.GetDirectoryName(_log.Path)!;
         Directory.CreateDirectory($"{folder}/a");
         await using var cluster = await LocalCluster.StartAsync(size: 1, "--audit-level=writes", $"--audit-output={folder}/a/audit.log");
@@ -109,7 +135,7 @@ public sealed class AuditOutputTests : IDisposable
 
         var commands = (await File.ReadAllTextAsync(Repository.Find("docs/how-to/audit.md"))).Split("```")
             .Where(block => block.StartsWith("sh\nzcat", StringComparison.Ordinal)).Select(block => block[3..]);
-        await using var shell = ChildProcess.Start("bash", ["-ec", $"cd {folder}; gzip a/audit.log\n{string.Concat(commands)}"]);
+        await using var shell = ChildProcess.Start("bash", ["-ec", $"cd {folder}; {Rotate}\n{string.Concat(commands)}"]);
 
         Assert.Equal(0, await shell.WaitForExitAsync());
         Assert.Equal([6, 6], shell.Output.Trim().Split('\n').Select(line => (int)JsonNode.Parse(line)!["revision"]!));

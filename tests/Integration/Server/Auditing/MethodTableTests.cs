@@ -53,7 +53,8 @@ public sealed class MethodTableTests : IDisposable
 
         Assert.Equal(
             expected.Where(line => classes.Split(' ').Contains(line.Split(' ')[0])).Order(),
-            _log.Lines.Select(line => $"{line["audit"]} {line["method"]}").Order());
+            _log.Lines.Where(line => (string?)line["method"] != "Member/RaiseClusterVersion") // it races with the call that does the same
+                .Select(line => $"{line["audit"]} {line["method"]}").Order());
     }
 
     [Fact]

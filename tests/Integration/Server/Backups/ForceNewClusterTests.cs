@@ -140,7 +140,9 @@ public sealed class ForceNewClusterTests
     [Fact]
     public async Task A_learner_can_form_a_cluster_only_after_losing_contact_with_its_leader()
     {
-        await using var cluster = await LocalCluster.StartAsync(size: 1, "--heartbeat-interval=20", "--election-timeout=300");
+        using var log = new Auditing.AuditFile();
+        await using var cluster = await LocalCluster.StartAsync(
+            size: 1, ["--heartbeat-interval=20", "--election-timeout=300", .. log.Options("administration")]);
         using var leader = new BackupClient(cluster.Members[0]);
         var learner = await cluster.AddLearnerAsync();
         using var client = new BackupClient(learner);
@@ -155,6 +157,8 @@ public sealed class ForceNewClusterTests
         await ForceAsync(client, await CreateRequestAsync(client));
 
         Assert.Contains("key", await client.ListAsync());
+        var recovery = await log.AwaitAsync("Bootstrap/ForceNewCluster", line => (string?)line["result"] == "ok");
+        Assert.Equal($"{NewClusterId:x16}", (string?)recovery["target"]!["cluster"]);
     }
 
     /// <summary>Kills the followers during writes, and restarts the leader with an uncommitted entry at the end of its log.</summary>

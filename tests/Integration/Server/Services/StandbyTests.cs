@@ -14,6 +14,7 @@ public sealed class StandbyTests : IAsyncLifetime
 {
     private const ulong ClusterId = 5;
 
+    private readonly Auditing.AuditFile _log = new();
     private InProcessServer _server = null!;
     private GrpcChannel _channel = null!;
 
@@ -24,7 +25,8 @@ public sealed class StandbyTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         await using var source = await InProcessServer.StartAsync();
-        _server = await InProcessServer.StartAsync("--initial-cluster-state=await", "--hold-cluster-version");
+        _server = await InProcessServer.StartAsync(
+            ["--initial-cluster-state=await", "--hold-cluster-version", .. _log.Options("administration")]);
         _channel = GrpcChannel.ForAddress(_server.ClientUrl);
         using var sourceChannel = GrpcChannel.ForAddress(source.ClientUrl);
         using var peer = GrpcChannel.ForAddress(_server.PeerUrl);
@@ -45,7 +47,12 @@ public sealed class StandbyTests : IAsyncLifetime
     {
         _channel.Dispose();
         await _server.DisposeAsync();
+        _log.Dispose();
     }
+
+    [Fact]
+    public async Task The_import_has_a_line_in_the_audit_log() =>
+        Assert.Equal("ok", (string?)(await _log.AwaitAsync("Bootstrap/InitializeFrom", line => line["target"] is not null))["result"]);
 
     [Fact]
     public async Task It_starts_at_the_cluster_version_that_the_agent_needs() =>
@@ -64,6 +71,8 @@ public sealed class StandbyTests : IAsyncLifetime
             "the source is silent", async () => await Client.StatusAsync(new()) is var now && !now.State.HasSourceAt(now.NowUnixMs));
         Assert.True((await ChangeAsync(force)).State is { Phase: Phase.Promoted, WasForced: true });
         await AssertRefusedAsync("not a standby");
+        var promotion = await _log.AwaitAsync("Standby/Change", line => (string?)line["result"] == "ok");
+        Assert.Equal("ForceAtRevision", (string?)promotion["target"]!["action"]);
         Assert.Equal(0, (await Scrape.ReadAsync(_server.ClientUrl))["raft_server_standby_stalled"]);
 
         async Task AssertRefusedAsync(string cause)

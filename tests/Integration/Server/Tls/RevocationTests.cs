@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Raft.Protocol.Etcd;
+using Raft.Server.Tests.Auditing;
+
+namespace Raft.Server.Tests.Tls;
+
+/// <summary>Tests the effect of a new revocation list on open connections.</summary>
+public sealed class RevocationTests : IDisposable
+{
+    private static readonly ByteString Key = ByteString.CopyFromUtf8("key");
+
+    private readonly TlsFolder _tls = new();
+    private readonly AuditFile _log = new();
+
+    public RevocationTests() => Revoke();
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    private string Folder => Path.GetDirectoryName(_tls.AuthorityFile)!;
+
+    private string ListFile => _tls.GetPath("revoked.crl");
+
+    public void Dispose()
+    {
+        _tls.Dispose();
+        _log.Dispose();
+    }
+
+    [Fact]
+    public async Task Only_the_connections_of_a_revoked_certificate_end_and_each_refusal_has_a_line()
+    {
+        _tls.Authority.Issue(Folder, "alice");
+        _tls.Authority.Issue(Folder, "bob");
+        await using var cluster = await LocalCluster.StartAsync(
+            size: 1,
+            [
+                .. _tls.Options, .. _log.Options("administration"), $"--trusted-ca-file={_tls.AuthorityFile}",
+                $"--client-crl-file={ListFile}",
+            ]);
+        using GrpcChannel first = Connect(cluster, "alice"), second = Connect(cluster, "alice"), other = Connect(cluster, "bob");
+        using var watch = await WatchAsync(first);
+        using var known = await WatchAsync(second); // the member remembers this chain
+        using var kept = await WatchAsync(other);
+
+        Revoke("alice");
+
+        await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext(Stop));
+        await Assert.ThrowsAsync<RpcException>(() => known.ResponseStream.MoveNext(Stop));
+        await Assert.ThrowsAsync<RpcException>(() => new KV.KVClient(first).PutAsync(new() { Key = Key }).ResponseAsync);
+        await new KV.KVClient(other).PutAsync(new() { Key = Key });
+        Assert.True(await kept.ResponseStream.MoveNext(Stop));
+        foreach (var method in new[] { "TLS/Close", "TLS/Handshake" })
+        {
+            var line = await _log.AwaitAsync(method, line => line["certificate"] is not null);
+            Assert.Equal("denial alice 127.0.0.1", $"{line["audit"]} {line["certificate"]} {line["address"]}");
+            Assert.EndsWith("as revoked", (string?)line["error"], StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_revoked_member_receives_no_further_writes_and_returns_with_a_new_certificate()
+    {
+        await using var cluster = new LocalCluster(ServerProgram.Raft.With(_tls.Options), size: 3);
+        foreach (var member in cluster.Members)
+        {
+            _tls.Authority.Issue(Folder, member.Name);
+            cluster.Start(member, options:
+            [
+                $"--peer-cert-file={_tls.GetPath($"{member.Name}.crt")}", $"--peer-key-file={_tls.GetPath($"{member.Name}.key")}",
+                $"--peer-crl-file={ListFile}",
+            ]);
+        }
+
+        await cluster.WaitUntilReadyAsync();
+        var leader = await cluster.WaitForLeaderAsync();
+        var revoked = cluster.Members.First(member => member != leader);
+        var (healthy, cutOff) = (new KV.KVClient(cluster.GetChannel(leader)), new KV.KVClient(cluster.GetChannel(revoked)));
+
+        Revoke(revoked.Name);
+
+        await Until.TrueAsync("the member has no leader", async () =>
+            (await new Maintenance.MaintenanceClient(cluster.GetChannel(revoked)).StatusAsync(new())).Leader == 0);
+        await LocalCluster.WaitUntilAsync("a put succeeds", leader, async () => await healthy.PutAsync(new() { Key = Key }) is not null);
+        Assert.Equal(0, (await cutOff.RangeAsync(new() { Key = Key, Serializable = true })).Count);
+
+        _tls.Authority.Issue(Folder, revoked.Name);
+        await Until.TrueAsync("it catches up", async () => (await cutOff.RangeAsync(new() { Key = Key, Serializable = true })).Count == 1);
+    }
+
+    private static async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> WatchAsync(GrpcChannel channel)
+    {
+        var call = new Watch.WatchClient(channel).Watch(deadline: DateTime.UtcNow.AddMinutes(2));
+        await call.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Key } }, Stop);
+        Assert.True(await call.ResponseStream.MoveNext(Stop));
+        return call;
+    }
+
+    private X509Certificate2 Load(string name) =>
+        X509Certificate2.CreateFromPemFile(_tls.GetPath($"{name}.crt"), _tls.GetPath($"{name}.key"));
+
+    private GrpcChannel Connect(LocalCluster cluster, string name) => GrpcChannel.ForAddress(cluster.Members[0].ClientUrl, new()
+    {
+        HttpHandler = new SocketsHttpHandler
+        {
+            SslOptions = new() { ClientCertificates = [Load(name)], CertificateChainPolicy = TlsFolder.Trust(_tls.Authority) },
+        },
+        DisposeHttpClient = true,
+    });
+
+    private void Revoke(params string[] names)
+    {
+        var list = new CertificateRevocationListBuilder();
+        foreach (var name in names)
+            list.AddEntry(Load(name));
+        File.WriteAllBytes(ListFile, list.Build(_tls.Authority.Certificate, 1, DateTimeOffset.UtcNow.AddDays(1), HashAlgorithmName.SHA256));
+    }
+}
