@@ -9,7 +9,7 @@ namespace Raft.Agent.Stores.Transfers;
 /// <summary>Applies the same timeouts, retries and error messages to all providers. The retries of their SDKs are disabled.</summary>
 internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits, ILogger logger)
 {
-    private const int DetailLengthMax = 300;
+    private const int DetailLengthMax = 300, CausesLengthMax = 1_000;
 
     // The timeout multiplier for commits. A store assembles the parts before it responds to a commit, which takes much longer than other
     // requests.
@@ -125,7 +125,13 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
     {
         var cause = exception.GetBaseException();
         var message = cause is AuthenticationException or SocketException or IOException ? cause.Message : exception.Message;
-        return string.Concat(message.TakeWhile(static character => !char.IsControl(character)).Take(DetailLengthMax)).TrimEnd('.');
+        var first = string.Concat(message.TakeWhile(static character => !char.IsControl(character)).Take(DetailLengthMax));
+
+        // The AWS SDK lists one cause for each source of credentials after such a line.
+        var text = first.TrimEnd().EndsWith(':')
+            ? string.Join(' ', message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
+            : first;
+        return string.Concat(text.Where(static character => !char.IsControl(character)).Take(CausesLengthMax)).TrimEnd('.');
     }
 
     private static string GetRemedy(StoreFailure reason, Exception exception) => reason switch

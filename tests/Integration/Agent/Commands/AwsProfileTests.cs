@@ -41,6 +41,16 @@ public sealed class AwsProfileTests : IDisposable
     }
 
     [Fact]
+    public async Task A_profile_that_the_SDK_cannot_use_is_reported_with_the_cause()
+    {
+        _home.CreateSubdirectory(".aws");
+        await File.WriteAllTextAsync(
+            $"{_home}/.aws/config", "[default]\nregion = eu-central-1\nlogin_session = arn:aws:iam::111111111111:user/backups\n");
+
+        Assert.Contains("AWSSDK.Signin", await ListAsync(75), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Keys_from_a_file_with_Windows_line_ends_work()
     {
         await ListAsync(0, ("AWS_ACCESS_KEY_ID", "backup\r"), ("AWS_SECRET_ACCESS_KEY", "secret\r"), ("AWS_REGION", "eu-west-1\r"));
