@@ -16,8 +16,8 @@ jobs:
     strategy:
       matrix:
         include:
-          - {architecture: amd64, runner: ubuntu-24.04}
-          - {architecture: arm64, runner: ubuntu-24.04-arm}
+          - {architecture: amd64, runner: ubuntu-24.04, plugins: linux/amd64 linux/arm64 darwin/amd64 darwin/arm64}
+          - {architecture: arm64, runner: ubuntu-24.04-arm, plugins: ""}
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     steps:
@@ -40,7 +40,7 @@ jobs:
               apt-get install -yq --no-install-recommends ca-certificates gcc git libc6-dev libicu70 make
               git config --global --add safe.directory "$PWD"
               PATH=$DOTNET_ROOT:$PATH make package VERSION="$GITHUB_REF_NAME"'
-        env: {PLUGIN_PLATFORMS: linux/amd64 linux/arm64 darwin/amd64 darwin/arm64}
+        env: {PLUGIN_PLATFORMS: "${{ matrix.plugins }}"}
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with: {name: "${{ matrix.architecture }}", path: artifacts/packages}
   publish:

@@ -4,7 +4,7 @@
 # Builds the packages and their checksums in artifacts/packages: the server and the agent for this machine's architecture, the kubectl
 # plugin, the .NET tools and the charts.
 #   package.sh [VERSION]   default: the version in Directory.Build.props
-#   PLUGIN_PLATFORMS       the platforms of the plugin, such as 'linux/amd64 darwin/arm64'; default: this machine
+#   PLUGIN_PLATFORMS       the platforms of the plugin, such as 'linux/amd64 darwin/arm64', or empty for none; default: this machine
 # The charts name the images that `make images TAG=VERSION` builds with the same RAFT_REGISTRY.
 set -euo pipefail
 
@@ -59,7 +59,7 @@ spec:
   description: Shows the status of RaftClusters, previews changes, reads and writes keys, and runs backups, restores and recoveries.
   platforms:
 KREW
-for platform in ${PLUGIN_PLATFORMS:-linux/${name##*-}}; do
+for platform in ${PLUGIN_PLATFORMS-linux/${name##*-}}; do
   archive=$(operator/deploy/plugin.sh "$packages" "${platform%/*}" "${platform#*/}")
   cat >> "$packages/raft.yaml" <<KREW
   - selector: {matchLabels: {os: ${platform%/*}, arch: ${platform#*/}}}
