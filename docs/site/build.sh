@@ -73,7 +73,7 @@ lab=$(datastore/Simulation/Lab/build.sh --page) # compiles the lab only if `make
 
 rm -rf "$book"
 mkdir -p "$pages"
-cp docs/site/{book.toml,site.css,diagrams.js} "$book"
+cp docs/site/{book.toml,site.css,diagrams.js,search.js} "$book"
 cp "$lab" "$pages"
 cp "$mermaid/dist/mermaid.tiny.js" "$pages/mermaid.js"
 cp "$mermaid/LICENSE" "$pages/mermaid.license.txt"
@@ -85,6 +85,11 @@ find docs \( -name bin -o -name obj -o -path docs/site \) -prune -o -type f -pri
 done
 for file in CHANGELOG.md SECURITY.md; do convert $file $file; done
 split_errors "$pages/reference/errors.md"
+if [ -n "${SOURCE_URL:-}" ]; then
+  sed -e "s|git clone REPOSITORY_URL|git clone ${SOURCE_URL%/blob/*}|" -e 's| Replace .REPOSITORY_URL. with the$||' \
+    -e '/^address of the Git repository/d' "$pages/README.md" > "$book/front.md"
+  mv "$book/front.md" "$pages/README.md"
+fi
 for file in docs/runbooks/Raft*.md; do
   echo "\"/runbooks/${file##*/}/index.html\" = \"../$(basename "$file" .md).html\""
 done >> "$book/book.toml"

@@ -27,10 +27,12 @@ record_timelines() {
   done
 }
 
-if [ "${1:-}" != --page ] || [ ! -d "$runtime" ]; then
+complete=$published/complete # missing after an interrupted build
+if [ "${1:-}" != --page ] || [ ! -f "$complete" ]; then
   rm -rf "$published" "$timelines" # Files from earlier builds have different names and would not be overwritten.
   with_progress 'compiling the lab' dotnet publish datastore/Simulation/Lab -c Release -o "$published" --nologo -v quiet
   [ "$seeds" = none ] || record_timelines
+  touch "$complete"
 fi
 
 encode() { base64 | tr -d '\n'; }

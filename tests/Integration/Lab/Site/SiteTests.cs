@@ -14,11 +14,17 @@ public sealed partial class SiteTests(Browser browser, SiteServer site) : IClass
     [InlineData(ColorScheme.Light, 1400)]
     [InlineData(ColorScheme.Dark, 1400)]
     [InlineData(ColorScheme.Light, 390)]
+    [InlineData(ColorScheme.Dark, 390)]
     public async Task The_sidebar_leads_to_pages_that_fit_the_window(ColorScheme scheme, int width)
     {
         await using var open = await browser.OpenAsync(site.Address, scheme, width);
 
-        foreach (var title in new[] { "Troubleshooting", "Errors", "Operate plain machines", "Performance", "Architecture" })
+        string[] titles =
+        [
+            "Guarantees", "Raft manual", "A deployment on Kubernetes", "Troubleshooting", "Errors", "Operate plain machines", "Performance",
+            "Architecture",
+        ];
+        foreach (var title in titles)
         {
             var link = open.Page.Locator("nav.sidebar").GetByRole(AriaRole.Link, new() { Name = title, Exact = true });
             if (width < 500)
@@ -41,6 +47,7 @@ public sealed partial class SiteTests(Browser browser, SiteServer site) : IClass
     [InlineData("rpc error: code = ResourceExhausted desc = ", "etcdserver: too many requests", "Troubleshooting")]
     [InlineData("", "raftserver: this cluster is frozen for the promotion of its standby; use that cluster", "Troubleshooting")]
     [InlineData("", "etcdserver: corrupt cluster", "RaftDataCorrupt")]
+    [InlineData("", "etcdserver: no leader", "Troubleshooting")]
     public async Task The_first_result_for_a_pasted_error_leads_to_its_remedy(string prefix, string message, string guide)
     {
         await using var open = await browser.OpenAsync(site.Address);
@@ -56,6 +63,27 @@ public sealed partial class SiteTests(Browser browser, SiteServer site) : IClass
         await open.ScreenshotAsync($"site-result-{guide}");
         await open.Page.Locator(":target + p a").First.ClickAsync();
         await Expect(open.Page.Locator("main h1")).ToHaveTextAsync(guide);
+        Assert.Empty(open.Problems);
+    }
+
+    [Theory]
+    [InlineData("quotaBackendBytes", "reference/raftcluster|how-to/free-space")]
+    [InlineData("restore", "how-to/back-up-and-restore")]
+    [InlineData("backup", "how-to/back-up-and-restore")]
+    [InlineData("install", "how-to/install-operator")]
+    [InlineData("context deadline exceeded", "reference/errors|troubleshooting")]
+    [InlineData("consistency guarantees", "guarantees")]
+    [InlineData("x509: certificate signed by unknown authority", "troubleshooting")]
+    public async Task A_search_finds_the_guide_first_and_no_decision(string words, string pages)
+    {
+        await using var open = await browser.OpenAsync(site.Address);
+
+        await open.Page.GetByLabel("Toggle Searchbar").ClickAsync();
+        await open.Page.GetByRole(AriaRole.Searchbox).PressSequentiallyAsync(words);
+
+        await Expect(open.Page.Locator(".searchresults-header")).ToContainTextAsync(words);
+        await Expect(open.Page.Locator(".searchresults-outer a").First).ToHaveAttributeAsync("href", new Regex($"^({pages})\\.html"));
+        await Expect(open.Page.Locator(".searchresults-outer a[href^='decisions/']")).ToHaveCountAsync(0);
         Assert.Empty(open.Problems);
     }
 
