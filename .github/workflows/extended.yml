@@ -10,9 +10,9 @@ jobs:
     timeout-minutes: 330
     env: {CI: "true", PINNED_ETCD: "1"}
     steps:
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with: {fetch-depth: 0} # The upgrade test builds the releases.
-      - uses: actions/setup-dotnet@67a3573c9a986a3f9c594539f4ab511d57bb3ce9 # v4.3.1
+      - uses: actions/setup-dotnet@26b0ec14cb23fa6904739307f278c14f94c95bf1 # v5.4.0
         with: {global-json-file: global.json}
         # The Docker test copies this folder into an image, so it must not contain the runner's other SDKs.
         env: {DOTNET_INSTALL_DIR: "${{ runner.temp }}/dotnet"}
@@ -22,7 +22,7 @@ jobs:
       # Without this module, a pod gets no reply through a Service from a pod on the same node.
       - run: sudo modprobe br_netfilter
       - run: .github/in-debian.sh make test-extended
-      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         if: failure()
         with:
           name: extended-logs

@@ -21,13 +21,13 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
       - name: Select the version and the registry, and log in
         run: |
           echo "ReleaseVersion=${GITHUB_REF_NAME#v}" >> "$GITHUB_ENV"
           echo "RAFT_REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >> "$GITHUB_ENV"
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
-      - uses: actions/setup-dotnet@67a3573c9a986a3f9c594539f4ab511d57bb3ce9 # v4.3.1
+      - uses: actions/setup-dotnet@26b0ec14cb23fa6904739307f278c14f94c95bf1 # v5.4.0
         with: {global-json-file: global.json}
       - run: make images TAG="${GITHUB_REF_NAME#v}-${{ matrix.architecture }}"
       - name: Build the packages on Ubuntu 22.04, whose glibc is the oldest on which the archive runs
@@ -41,7 +41,7 @@ jobs:
               git config --global --add safe.directory "$PWD"
               PATH=$DOTNET_ROOT:$PATH make package VERSION="$GITHUB_REF_NAME"'
         env: {PLUGIN_PLATFORMS: "${{ matrix.plugins }}"}
-      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with: {name: "${{ matrix.architecture }}", path: artifacts/packages}
   publish:
     needs: build
@@ -49,14 +49,14 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
       - name: Select the version and the registry, and log in
         run: |
           echo "ReleaseVersion=${GITHUB_REF_NAME#v}" >> "$GITHUB_ENV"
           echo "RAFT_REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >> "$GITHUB_ENV"
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
-      - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
-      - uses: actions/setup-dotnet@67a3573c9a986a3f9c594539f4ab511d57bb3ce9 # v4.3.1
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
+      - uses: actions/setup-dotnet@26b0ec14cb23fa6904739307f278c14f94c95bf1 # v5.4.0
         with: {global-json-file: global.json}
       - name: Install cosign and syft
         run: |
