@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol;
@@ -41,12 +40,13 @@ public sealed class AuditEventTests : IDisposable
     [Fact]
     public async Task Each_batch_of_a_large_lease_has_a_line()
     {
-        await using var cluster = await LocalCluster.StartAsync(size: 1, [.. _log.Options("writes"), "--max-request-keys=10"]);
+        await using var cluster = await LocalCluster.StartAsync(size: 1, [.. _log.Options("writes"), "--memory-limit=128MiB"]);
         var channel = cluster.GetChannel(cluster.Members[0]);
         var (kv, leases) = (new KV.KVClient(channel), new Lease.LeaseClient(channel));
         await leases.LeaseGrantAsync(new() { ID = 1, TTL = 600 });
-        for (var number = 10; number < 45; number++)
-            await kv.PutAsync(new() { Key = Text($"k{number}"), Lease = 1 });
+        var puts = Enumerable.Range(0, 2_000).Select(number => new PutRequest { Key = Text($"{number}".PadRight(8_000, 'k')), Lease = 1 });
+        foreach (var part in puts.Chunk(100))
+            await kv.TxnAsync(new() { Success = { part.Select(put => new RequestOp { RequestPut = put }) } });
 
         await leases.LeaseRevokeAsync(new() { ID = 1 });
         var last = (await kv.RangeAsync(new() { Key = Text("k") })).Header.Revision;
@@ -54,10 +54,8 @@ public sealed class AuditEventTests : IDisposable
 
         var batches = _log.Lines.Where(line => line["deleted"] is not null).ToList();
         Assert.Contains(batches, line => (string?)line["method"] == "Lease/ContinueRevocation");
-        Assert.Equal(Enumerable.Range(10, 35).Select(number => $"k{number}"), batches.SelectMany(KeysOf).Order());
-        Assert.Equal(Enumerable.Range(37, (int)last - 36), batches.Select(line => (int)line["revision"]!).Order());
-
-        static IEnumerable<string?> KeysOf(JsonNode line) => line["keys"]!.AsArray().Select(key => (string?)key!["key"]);
+        Assert.Equal(2_000, batches.Sum(line => (int)line["deleted"]!));
+        Assert.Equal(Enumerable.Range(22, (int)last - 21), batches.Select(line => (int)line["revision"]!).Order());
     }
 
     [Fact]

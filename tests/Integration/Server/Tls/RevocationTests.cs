@@ -66,7 +66,8 @@ public sealed class RevocationTests : IDisposable
     [Fact]
     public async Task A_revoked_member_receives_no_further_writes_and_returns_with_a_new_certificate()
     {
-        await using var cluster = new LocalCluster(ServerProgram.Raft.With(_tls.Options), size: 3);
+        var peerOptions = Array.FindAll(_tls.Options, option => option.StartsWith("--peer-", StringComparison.Ordinal));
+        await using var cluster = new LocalCluster(ServerProgram.Raft.With(peerOptions), size: 3);
         foreach (var member in cluster.Members)
         {
             _tls.Authority.Issue(Folder, member.Name);
