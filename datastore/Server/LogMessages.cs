@@ -39,10 +39,10 @@ internal static partial class LogMessages
     [LoggerMessage(8, LogLevel.Critical, "Cannot start: {Error}")]
     public static partial void CannotStart(this ILogger logger, string error);
 
-    [LoggerMessage(9, LogLevel.Information, "Reloaded TLS certificate {File}")]
+    [LoggerMessage(9, LogLevel.Information, "Reloaded the TLS file {File}")]
     public static partial void CertificateReloaded(this ILogger logger, string file);
 
-    [LoggerMessage(10, LogLevel.Error, "Failed to reload TLS certificate {File}; keeping the previous certificate: {Error}")]
+    [LoggerMessage(10, LogLevel.Error, "Failed to reload the TLS file {File}; keeping its previous contents: {Error}")]
     public static partial void CertificateNotReloaded(this ILogger logger, string file, string error);
 
     [LoggerMessage(

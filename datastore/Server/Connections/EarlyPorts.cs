@@ -10,7 +10,7 @@ namespace Raft.Server.Connections;
 /// Listens on the client ports while the member starts, so that clients wait in the kernel's queue. Each refused connection would
 /// lengthen a client's backoff. A slow start closes the ports again, so that clients use another member. Thread-safe.
 /// </summary>
-/// <remarks>The peer port stays closed, because its refusals tell the other members that this one is down.</remarks>
+/// <remarks>The peer port stays closed, because the other members learn from its refusals that this one is down.</remarks>
 internal sealed class EarlyPorts : IDisposable
 {
     public static readonly TimeSpan HoldTime = TimeSpan.FromSeconds(1);

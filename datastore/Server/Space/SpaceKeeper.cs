@@ -2,7 +2,6 @@
 
 using Raft.Consensus;
 using Raft.Protocol.Etcd;
-using Raft.Protocol.V1;
 using Raft.Server.Auditing;
 using Raft.Storage.Ordered;
 

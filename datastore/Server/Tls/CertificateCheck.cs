@@ -27,19 +27,20 @@ internal sealed class CertificateCheck(TlsFiles files, TrustedAuthorities author
 
     /// <summary>As in etcd, a peer's server certificate is subject to the same restrictions as its client certificate.</summary>
     public string? CheckServer(
-        X509Certificate2? certificate, X509Chain? presented, string host, SslPolicyErrors errors, List<CertificateId>? chain) => files switch
-    {
-        { IsGenerated: true, TrustedCaFile: "" } => null,
-        _ when !TrustedAuthorities.HasName(certificate, host, errors) => "it is not valid for the host in the peer's URL",
-        { TrustedCaFile: "" } => errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateNameMismatch
-            ? null
-            : "the system does not trust it; set --peer-trusted-ca-file",
-        _ => authorities.Check(certificate, presented, TrustedAuthorities.ForServers, link =>
+        X509Certificate2? certificate, X509Chain? presented, string host, SslPolicyErrors errors, List<CertificateId>? chain) =>
+        files switch
         {
-            chain?.Add(CertificateId.Of(link));
-            return FindRevocation(CertificateId.Of(link));
-        }) ?? CheckName(certificate!),
-    };
+            { IsGenerated: true, TrustedCaFile: "" } => null,
+            _ when !TrustedAuthorities.HasName(certificate, host, errors) => "it is not valid for the host in the peer's URL",
+            { TrustedCaFile: "" } => errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateNameMismatch
+                ? null
+                : "the system does not trust it; set --peer-trusted-ca-file",
+            _ => authorities.Check(certificate, presented, TrustedAuthorities.ForServers, link =>
+            {
+                chain?.Add(CertificateId.Of(link));
+                return FindRevocation(CertificateId.Of(link));
+            }) ?? CheckName(certificate!),
+        };
 
     public string? FindRevocation(IReadOnlyList<CertificateId> chain)
     {

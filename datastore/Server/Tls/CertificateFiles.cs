@@ -5,6 +5,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Raft.Client.Connections;
 
@@ -125,7 +126,7 @@ internal sealed class CertificateFiles
 
         _connections!.Add(stream, chain!, reason =>
         {
-            connection?.Abort(new(reason));
+            connection?.Features.Get<IConnectionLifetimeFeature>()?.Abort(); // a graceful close would serve further calls
             Report(reason, wasAccepted: true);
         });
         return true;

@@ -35,8 +35,9 @@ internal sealed class WatchService(
         try
         {
             using var accounting = new WatchAccounting(load, accounts, limits.WatchesPerStream, Call.Of(context).Caller);
+            var writer = new WatchWriter(responseStream, context, scheduler, accounts, limits, ended.Token);
             await using var session = new WatchSession(
-                member, options, requestStream, new WatchWriter(responseStream, context, scheduler, accounts, limits, ended.Token), scheduler,
+                member, options, requestStream, writer, scheduler,
                 new WatchAccess(member, callers, scheduler, audit, context.GetHttpContext()), accounting, metrics.WatchSends);
             await session.RunAsync(expired.Token);
         }

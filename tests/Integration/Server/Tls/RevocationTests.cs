@@ -50,10 +50,12 @@ public sealed class RevocationTests : IDisposable
 
         Revoke("alice");
 
+        await Until.TrueAsync("both are closed", () => _log.Lines.Count(line => (string?)line["method"] == "TLS/Close") == 2);
+        await Assert.ThrowsAsync<RpcException>(() => new KV.KVClient(first).PutAsync(new() { Key = Key }).ResponseAsync);
         await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext(Stop));
         await Assert.ThrowsAsync<RpcException>(() => known.ResponseStream.MoveNext(Stop));
-        await Assert.ThrowsAsync<RpcException>(() => new KV.KVClient(first).PutAsync(new() { Key = Key }).ResponseAsync);
-        await new KV.KVClient(other).PutAsync(new() { Key = Key });
+        await Assert.ThrowsAsync<RpcException>(() => new KV.KVClient(second).PutAsync(new() { Key = Key }).ResponseAsync);
+        Assert.Equal(2, (await new KV.KVClient(other).PutAsync(new() { Key = Key })).Header.Revision);
         Assert.True(await kept.ResponseStream.MoveNext(Stop));
         foreach (var method in new[] { "TLS/Close", "TLS/Handshake" })
         {
