@@ -79,9 +79,9 @@ public sealed class AuditOutputTests : IDisposable
     {
         await using var cluster = await LocalCluster.StartAsync(size: 3, _log.Options("writes"));
 
-        await Parallel.ForAsync(0, 3_000, new ParallelOptions { MaxDegreeOfParallelism = 6 }, async (number, _) =>
+        await Parallel.ForAsync(0, 3_000, new ParallelOptions { MaxDegreeOfParallelism = 6 }, async (number, stop) =>
             await new KV.KVClient(cluster.GetChannel(cluster.Members[number % 3]))
-                .PutAsync(new() { Key = ByteString.CopyFromUtf8("key") }));
+                .PutAsync(new() { Key = ByteString.CopyFromUtf8("key") }, cancellationToken: stop));
         await Task.WhenAll(cluster.Members.Select(member => member.Process!.TerminateAsync()));
 
         Assert.Equal(
