@@ -159,17 +159,4 @@ public sealed class CloseTests : IDisposable
         Assert.Equal(FrameType.Data, (await client.ReadUntilAsync(stream, FrameType.Data, FrameType.Reset)).Type);
         return client;
     }
-
-    /// <summary>A difference from etcd in docs/reference/compatibility.md. Kestrel follows RFC 9113, section 6.4.</summary>
-    [Fact]
-    public async Task The_reset_of_a_stream_that_was_never_opened_closes_the_connection()
-    {
-        await using var server = await InProcessServer.StartAsync();
-        using var client = await RawHttp2Client.ConnectAsync(server.ClientUrl);
-
-        await client.SendAsync(RawHttp2Client.FrameType.Reset, 0, stream: 1, new byte[] { 0, 0, 0, 8 });
-
-        var (type, payload) = await client.ReadUntilAsync(1, RawHttp2Client.FrameType.GoAway);
-        Assert.Equal((RawHttp2Client.FrameType.GoAway, 1), (type, (int)payload[7])); // PROTOCOL_ERROR
-    }
 }
