@@ -20,7 +20,7 @@ internal static class ApiServerRound
     {
         using var client = new StoreClient(await cluster.GetLeaderAsync(), stop);
         await using (var load = new PodLoad(client, samples, Pods, stop))
-            await load.FillAsync();
+            await load.FillAsync(cluster);
         await using var server = new KubeApiServer(program, cluster.Members.Select(static member => member.ClientUrl), stop);
         await server.StartAsync();
 

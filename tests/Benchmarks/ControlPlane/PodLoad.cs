@@ -4,6 +4,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Grpc.Core;
+using Raft.Benchmarks.Servers;
 using Raft.Benchmarks.Store;
 using Raft.Protocol.Etcd;
 
@@ -13,6 +14,7 @@ namespace Raft.Benchmarks.ControlPlane;
 internal sealed class PodLoad : IAsyncDisposable
 {
     public const int PutsPerSecond = 250;
+    public const int PodsPerBatch = 1_000;
 
     private const int PodsPerTransaction = 50;
 
@@ -42,26 +44,20 @@ internal sealed class PodLoad : IAsyncDisposable
     /// <summary>The size of all values that have been sent.</summary>
     public long WrittenBytes => Volatile.Read(ref _writtenBytes);
 
-    /// <summary>Writes all pods. etcd rejects writes while it is behind in applying them, so rejected ones are repeated.</summary>
-    public Task FillAsync() => Parallel.ForEachAsync(
-        Enumerable.Range(0, Pods).Shuffle().Chunk(PodsPerTransaction),
-        new ParallelOptions { MaxDegreeOfParallelism = 2, CancellationToken = _end.Token },
-        async (numbers, token) =>
+    /// <summary>Writes all pods, and waits for all members after each batch.</summary>
+    /// <remarks>
+    /// A follower of etcd 3.7.1 that falls behind such large entries can stay behind: its leader sends it hundreds of MB per second, of
+    /// which it applies about one.
+    /// </remarks>
+    public async Task FillAsync(MeasuredCluster cluster)
+    {
+        var options = new ParallelOptions { MaxDegreeOfParallelism = 2, CancellationToken = _end.Token };
+        foreach (var batch in Enumerable.Range(0, Pods).Shuffle().Chunk(PodsPerBatch))
         {
-            var request = new TxnRequest { Success = { numbers.Select(number => new RequestOp { RequestPut = CreatePut(number) }) } };
-            for (var attempt = 1; ; attempt++)
-            {
-                try
-                {
-                    await _client.Kv.TxnAsync(request, cancellationToken: token);
-                    return;
-                }
-                catch (RpcException) when (attempt < 60)
-                {
-                    await Task.Delay(TimeSpan.FromSeconds(1), token);
-                }
-            }
-        });
+            await Parallel.ForEachAsync(batch.Chunk(PodsPerTransaction), options, WriteAsync);
+            await cluster.WaitUntilAllCaughtUpAsync();
+        }
+    }
 
     public void Start() => _running = Task.WhenAll(WatchAsync(), Puts.RunAsync(_end.Token));
 
@@ -70,6 +66,24 @@ internal sealed class PodLoad : IAsyncDisposable
         await _end.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _end.Dispose();
+    }
+
+    /// <summary>etcd rejects writes while it is behind in applying them, so rejected ones are repeated.</summary>
+    private async ValueTask WriteAsync(int[] numbers, CancellationToken stop)
+    {
+        var request = new TxnRequest { Success = { numbers.Select(number => new RequestOp { RequestPut = CreatePut(number) }) } };
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await _client.Kv.TxnAsync(request, cancellationToken: stop);
+                return;
+            }
+            catch (RpcException) when (attempt < 60)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), stop);
+            }
+        }
     }
 
     private async Task ReplaceAsync(CancellationToken stop)

@@ -73,13 +73,13 @@ internal sealed class MigrationRound(
     private async Task FillAsync(MeasuredCluster etcd, StoreClient source)
     {
         await using var load = new PodLoad(source, samples, setup.Pods, stop);
-        await load.FillAsync();
+        await load.FillAsync(etcd);
         await ForEachLeaseAsync(async id =>
         {
             await source.Leases.LeaseGrantAsync(new() { ID = id, TTL = 7200 + id }, cancellationToken: stop);
             await source.Kv.PutAsync(new() { Key = StoreClient.Key("/leased/", id), Lease = id }, cancellationToken: stop);
         });
-        await Task.WhenAll(etcd.Members.Select(etcd.WaitUntilCaughtUpAsync));
+        await etcd.WaitUntilAllCaughtUpAsync();
     }
 
     private async Task MoveAsync(MeasuredCluster etcd, LocalStandby standby, StoreClient source, StoreClient target)

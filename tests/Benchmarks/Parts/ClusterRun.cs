@@ -19,7 +19,7 @@ internal sealed class ClusterRun(BenchmarkPlan plan, ServerKind kind, Results re
         Record(Moment.Fill, filled);
         Record(Moment.FillStall, stall);
         // A serializable read would miss keys on a follower that has not applied them yet.
-        await Task.WhenAll(Cluster.Members.Select(Cluster.WaitUntilCaughtUpAsync));
+        await Cluster.WaitUntilAllCaughtUpAsync();
     }
 
     public async Task KillAndRestartAsync()

@@ -56,7 +56,8 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
 
             The store has {plan.Keys:N0} pods ({small:0.#} GB).{larger} A figure without a range is from one round.
             They are copies of {PodSamples.Count:N0} generated pods of {PodManifest.Applications} applications, as kube-apiserver has stored
-            them: {samples.AverageBytes / 1000:0.#} KB on average. One client replaces {PodLoad.PutsPerSecond} random pods per second
+            them: {samples.AverageBytes / 1000:0.#} KB on average. They are written in batches of {PodLoad.PodsPerBatch:N0}, and each batch
+            waits for all members. Then one client replaces {PodLoad.PutsPerSecond} random pods per second
             through the leader, and one watch receives the previous values.
             {ServerKind.LargeStoreMemory} etcd has no limit.
 
@@ -93,11 +94,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
         using var client = new StoreClient(leader, stop);
         await using var load = new PodLoad(client, samples, pods, stop);
         var record = _results.RecorderOf(column);
-        record($"writing all pods: {Duration}", await cluster.MeasureAsync(1, async _ =>
-        {
-            await load.FillAsync();
-            await Task.WhenAll(cluster.Members.Select(cluster.WaitUntilCaughtUpAsync));
-        }) / 1000);
+        record($"writing all pods: {Duration}", await cluster.MeasureAsync(1, _ => load.FillAsync(cluster)) / 1000);
         load.Start();
 
         var round = new ControlPlaneRound(cluster, leader, client, load, record, stop);

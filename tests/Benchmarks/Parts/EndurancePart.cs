@@ -69,8 +69,8 @@ internal sealed class EndurancePart(BenchmarkPlan plan, string apiServer, string
         {
             using var client = new StoreClient(cluster.Members[0], stop);
             await using var load = new PodLoad(client, samples, plan.Keys, stop);
-            await load.FillAsync();
-            await load.FillAsync();
+            await load.FillAsync(cluster);
+            await load.FillAsync(cluster);
         });
         Add("`dbSize`", $"{await cluster.GetStoreBytesAsync() / 1e9:0.0} GB");
         Add("store on disk", $"{cluster.StoreFileBytes / 1e9:0.0} GB");

@@ -75,7 +75,7 @@ internal sealed class ListsPart(BenchmarkPlan plan, string apiServer, Cancellati
         {
             await using var load = new PodLoad(client, samples, plan.Keys, stop);
             await cluster.WaitUntilIdleAsync(stop);
-            await load.FillAsync();
+            await load.FillAsync(cluster);
             await cluster.WaitUntilIdleAsync(stop);
             record($"pods: {ControlPlaneRound.StoreSize}", (double)cluster.StoreFileBytes / load.WrittenBytes);
         });

@@ -110,6 +110,8 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
     public Task WaitUntilCaughtUpAsync(LocalMember member) =>
         LocalCluster.WaitUntilAsync($"member {member.Name} has caught up", member, async () => await ReadAsync(member) is not null);
 
+    public Task WaitUntilAllCaughtUpAsync() => Task.WhenAll(Members.Select(WaitUntilCaughtUpAsync));
+
     /// <summary>Waits for a second in which all members together use less than a tenth of a core.</summary>
     /// <exception cref="TimeoutException">The members have stayed busy.</exception>
     public async Task WaitUntilIdleAsync(CancellationToken stop)
@@ -129,7 +131,7 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
     /// <summary>Returns the median time of an operation in milliseconds, once all members have caught up.</summary>
     public async Task<double> MeasureAsync(int repetitions, Func<int, Task> run)
     {
-        await Task.WhenAll(Members.Select(WaitUntilCaughtUpAsync));
+        await WaitUntilAllCaughtUpAsync();
         var times = new List<double>();
         for (var repetition = 0; repetition < repetitions; repetition++)
         {
