@@ -32,6 +32,9 @@ internal sealed class ControlPlaneRound(
     private long _compactedBytes;
     private long _highestBytes;
 
+    /// <summary>Is false if a new or returning member has not caught up. No further member can then be stopped.</summary>
+    public bool HasAllMembers { get; private set; } = true;
+
     /// <summary>The size of the values in the store, including its history.</summary>
     private double DataBytes => load.WrittenBytes - _compactedBytes;
 
@@ -83,14 +86,14 @@ internal sealed class ControlPlaneRound(
         await member.Process!.TerminateAsync();
         await Task.Delay(absence, stop);
         cluster.Restart(member);
-        await MeasureAsync(title, limit => ServeAsync(member, limit));
+        HasAllMembers = await MeasureAsync(title, limit => ServeAsync(member, limit));
         record($"{title}: {Snapshots}", await ReadMetricAsync(member, SnapshotMetric));
     }
 
     public async Task ReplaceAsync(string title)
     {
         var (member, id) = await cluster.ReplaceAsync(Follower, leader);
-        await MeasureAsync(title, async limit =>
+        HasAllMembers = await MeasureAsync(title, async limit =>
         {
             await PromoteAsync(client, member, id, limit);
             await ServeAsync(member, limit);
@@ -147,25 +150,27 @@ internal sealed class ControlPlaneRound(
         }
     }
 
-    private async Task MeasureAsync(string title, Func<CancellationToken, Task> run)
+    /// <returns>Whether the operation has finished.</returns>
+    private async Task<bool> MeasureAsync(string title, Func<CancellationToken, Task> run)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(Limit);
         load.Puts.Take();
-        var (started, getWork) = (Stopwatch.GetTimestamp(), MemberWork.Start(cluster));
+        var (started, getWork, seconds) = (Stopwatch.GetTimestamp(), MemberWork.Start(cluster), double.PositiveInfinity);
         try
         {
             await WatchMemoryAsync(run(limit.Token));
-            record($"{title}: {Duration}", Stopwatch.GetElapsedTime(started).TotalSeconds);
+            seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
         }
         catch (Exception error) when (error is OperationCanceledException or RpcException && !stop.IsCancellationRequested)
         {
             await Console.Error.WriteLineAsync($"{title}: {error.Message}");
-            record($"{title}: {Duration}", double.PositiveInfinity);
         }
 
+        record($"{title}: {Duration}", seconds);
         getWork().Record(title, record);
         RecordPuts(title);
+        return double.IsFinite(seconds);
     }
 
     private async Task WatchMemoryAsync(Task operation)

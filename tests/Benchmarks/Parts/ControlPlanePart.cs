@@ -11,7 +11,7 @@ namespace Raft.Benchmarks.Parts;
 
 /// <summary>Compares the servers as the store of a large Kubernetes cluster.</summary>
 /// <param name="only">
-/// The rows (steady, compaction, list, snapshot, return, absence, new) and the runs (rounds, large, api), or null for all.
+/// The rows (steady, compaction, list, snapshot, new, return, absence) and the runs (rounds, large, api), or null for all.
 /// </param>
 internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, string etcdctl, string[]? only, CancellationToken stop)
 {
@@ -63,7 +63,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
 
             The data includes the history. The list has pages of {PageKeys:N0} keys. etcdctl syncs its file to the members' disk. A member's
             time runs from its start until it serves a linearizable read. ∞ means that an operation failed, or did not finish within
-            {Limit.TotalMinutes} minutes.{baseline}
+            {Limit.TotalMinutes} minutes. If a member does not catch up, the round ends there.{baseline}
 
             One run through a real kube-apiserver, with {ApiServerRound.Pods:N0} pods and {ApiServerRound.UpdatesPerSecond} updates
             per second:
@@ -104,18 +104,21 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
             ("compaction", () => round.CompactAsync(Compaction)),
             ("list", () => round.ListAsync(List)),
             ("snapshot", () => round.SaveSnapshotAsync(Snapshot, etcdctl)),
+            ("new", () => round.ReplaceAsync(NewMember)),
             ("return", () => round.ReturnAsync(ShortAbsence, TimeSpan.FromSeconds(15))),
             ("absence", () => column == Large ? round.ReturnAsync(LongAbsence, TimeSpan.FromMinutes(2)) : Task.CompletedTask),
-            ("new", () => round.ReplaceAsync(NewMember)),
         ];
         foreach (var (_, run) in rows.Take(kind.Name == ServerKind.Baseline ? 3 : rows.Length).Where(row => IsSelected(row.Name)))
         {
             await cluster.Limits.CollectRefusalsAsync(cluster.Members); // some rows stop a member
             await run();
+            if (!round.HasAllMembers)
+                break;
         }
 
         round.RecordMemory();
-        await RecordRefusalsAsync(cluster, record);
+        if (round.HasAllMembers) // a starting member may have no metrics yet
+            await RecordRefusalsAsync(cluster, record);
     }
 
     private IEnumerable<TargetRow> GetTargets()
