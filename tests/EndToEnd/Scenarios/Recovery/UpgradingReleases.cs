@@ -23,6 +23,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     private const string Fifth = "1e895333";
     private const string Sixth = "4b47d555";
     private const string Seventh = "8a455e0d";
+    private const string Eighth = "ca9c3444";
 
     private string Current => Environment.FirstTag;
 
@@ -89,6 +90,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [InlineData(Fifth, 6)]
     [InlineData(Sixth, 8)]
     [InlineData(Seventh, 9)]
+    [InlineData(Eighth, 9)]
     public async Task Upgrades_a_release_and_rolls_back_to_it(string release, int version)
     {
         await Environment.Operator.InstallReleasedAsync(release, isFirstRelease: false);
@@ -118,6 +120,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [InlineData(Fifth)]
     [InlineData(Sixth)]
     [InlineData(Seventh)]
+    [InlineData(Eighth)]
     public async Task Upgrading_the_operator_restarts_no_pod_and_never_empties_the_Service(string release)
     {
         await VolumeMoves.CreateOtherClassAsync(Environment);

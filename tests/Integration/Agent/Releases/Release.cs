@@ -17,6 +17,7 @@ internal sealed record Release(string Commit)
     public const string Fifth = "1e895333";
     public const string Sixth = "4b47d555";
     public const string Seventh = "8a455e0d";
+    public const string Eighth = "ca9c3444";
 
     public ServerProgram Server => ServerProgram.Raft with { Path = FindProgram("Server") };
 

@@ -37,6 +37,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Sixth, "killed")]
     [InlineData(Release.Seventh, "stopped")]
     [InlineData(Release.Seventh, "killed")]
+    [InlineData(Release.Eighth, "stopped")]
+    [InlineData(Release.Eighth, "killed")]
     public async Task Opens_a_data_directory(string release, string directory)
     {
         UseDirectory(release, directory);
@@ -55,6 +57,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Sixth, "frozen")]
     [InlineData(Release.Seventh, "standby")]
     [InlineData(Release.Seventh, "frozen")]
+    [InlineData(Release.Eighth, "standby")]
+    [InlineData(Release.Eighth, "frozen")]
     public async Task A_standby_and_a_frozen_source_reject_writes_until_they_are_forced_to_serve(string release, string directory)
     {
         UseDirectory(release, directory);
@@ -127,6 +131,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Fifth)]
     [InlineData(Release.Sixth)]
     [InlineData(Release.Seventh)]
+    [InlineData(Release.Eighth)]
     public async Task Restores_a_snapshot(string release)
     {
         new Release(release).ExtractFixture(_cluster.Folder);
@@ -153,6 +158,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Sixth, "encrypted")]
     [InlineData(Release.Seventh, "plain")]
     [InlineData(Release.Seventh, "encrypted")]
+    [InlineData(Release.Eighth, "plain")]
+    [InlineData(Release.Eighth, "encrypted")]
     public async Task Verifies_and_restores_a_backup_with_its_archived_log(string release, string name)
     {
         new Release(release).ExtractFixture(_cluster.Folder);

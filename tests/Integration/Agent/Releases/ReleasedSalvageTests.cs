@@ -22,6 +22,7 @@ public sealed partial class ReleasedSalvageTests : IAsyncDisposable
     [InlineData(Release.Fifth)]
     [InlineData(Release.Sixth)]
     [InlineData(Release.Seventh)]
+    [InlineData(Release.Eighth)]
     public async Task Salvages_all_data_of_a_release(string release)
     {
         new Release(release).ExtractFixture(_cluster.Folder);
