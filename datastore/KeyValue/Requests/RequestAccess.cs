@@ -7,6 +7,7 @@ using Raft.KeyValue.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.Protocol.Etcd.RequestOp;
+using Operation = Raft.Protocol.V1.Command.OperationOneofCase;
 
 namespace Raft.KeyValue.Requests;
 
@@ -21,22 +22,31 @@ namespace Raft.KeyValue.Requests;
 internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, IStateReader reader)
 {
     /// <summary>Checks the caller's permissions when a command is applied. Returns the error, or null.</summary>
+    /// <exception cref="NotSupportedException">The operation is missing here. No operation is permitted by default.</exception>
     public StoreError? Check(Command command) => command.OperationCase switch
     {
-        Command.OperationOneofCase.Put => Check(command.Put) ?? (command.Put.Lease != 0 ? CheckLease(command.Put.Lease) : null),
-        Command.OperationOneofCase.DeleteRange => Check(command.DeleteRange),
-        Command.OperationOneofCase.Txn => Check(command.Txn),
-        Command.OperationOneofCase.Compact or Command.OperationOneofCase.Downgrade or Command.OperationOneofCase.RaiseRevision
-            or Command.OperationOneofCase.SetQuota or Command.OperationOneofCase.Standby => auth.CheckRoot(identity),
-        Command.OperationOneofCase.LeaseGrant => auth.CheckUser(identity),
-        Command.OperationOneofCase.LeaseRevoke => CheckLease(command.LeaseRevoke.ID),
-        Command.OperationOneofCase.OpenSession or Command.OperationOneofCase.CloseSession or Command.OperationOneofCase.KeepAliveSession =>
-            auth.CheckUser(identity),
+        Operation.Put => Check(command.Put) ?? (command.Put.Lease != 0 ? CheckLease(command.Put.Lease) : null),
+        Operation.DeleteRange => Check(command.DeleteRange),
+        Operation.Txn => Check(command.Txn),
+        Operation.LeaseRevoke => CheckLease(command.LeaseRevoke.ID),
+        Operation.LeaseGrant or Operation.OpenSession or Operation.CloseSession or Operation.KeepAliveSession => auth.CheckUser(identity),
+        Operation.Compact or Operation.Downgrade or Operation.RaiseRevision or Operation.SetQuota or Operation.Standby
+            or Operation.AuthEnable or Operation.AuthDisable
+            or Operation.AuthUserAdd or Operation.AuthUserDelete or Operation.AuthUserChangePassword
+            or Operation.AuthUserGrantRole or Operation.AuthUserRevokeRole
+            or Operation.AuthRoleAdd or Operation.AuthRoleDelete
+            or Operation.AuthRoleGrantPermission or Operation.AuthRoleRevokePermission => auth.CheckRoot(identity),
 
-        // No check is needed here. Members raise alarms without an identity, and the server authorizes alarm requests from clients. A token
-        // is only proposed after the password has been verified.
-        Command.OperationOneofCase.Alarm or Command.OperationOneofCase.GrantToken => null,
-        _ => AuthTable.IsSupported(command.OperationCase) ? auth.CheckRoot(identity) : null,
+        // Members propose these without an identity. The server authorizes the alarms and member updates that clients request.
+        Operation.Alarm or Operation.MemberAttributes or Operation.MemberUpdate or Operation.RaiseClusterVersion => null,
+
+        // A token is only proposed after the password has been verified.
+        Operation.GrantToken => null,
+
+        // An operation of a newer version is never executed: it stops the member. A denial would skip it instead, and the data would
+        // diverge.
+        Operation.None => null,
+        _ => throw new NotSupportedException($"{nameof(RequestAccess)} does not say who may run the operation {command.OperationCase}."),
     };
 
     /// <summary>
