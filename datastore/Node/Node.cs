@@ -171,6 +171,20 @@ public sealed class Node
     /// <param name="caller">If it leaves, the read is rejected.</param>
     public Task<LogIndex> ReadBarrierAsync(ICaller caller) => _loop.Reads.WaitAsync(isFromPeer: false, caller);
 
+    /// <summary>
+    /// Completes when <see cref="Store"/> and <see cref="Status"/> contain all writes that were acknowledged before the call. A member
+    /// needs this once after its start, because a crash returns its store to the last flush. Unlike a read barrier, it works on a learner,
+    /// and has no timeout. It never completes if the node stops meanwhile.
+    /// </summary>
+    /// <exception cref="RequestRejectedException">The node has stopped.</exception>
+    public async Task CatchUpAsync()
+    {
+        await _loop.Reads.WaitWithoutTimeoutAsync().ConfigureAwait(false);
+
+        // The status is published at the end of the iteration that has completed the read.
+        await _loop.Inbox.CallAsync<bool>(static call => call.Complete(true)).ConfigureAwait(false);
+    }
+
     /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist.</summary>
     /// <exception cref="RequestRejectedException">No leader responded in time.</exception>
     public async Task<LeaseKeepAliveResponse> RenewLeaseAsync(LeaseKeepAliveRequest request) =>

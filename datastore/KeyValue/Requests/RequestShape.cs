@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf.Collections;
+using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.Protocol.Etcd.RequestOp;
@@ -46,6 +47,10 @@ public static class RequestShape
     /// <summary>Whether a standby and a frozen source reject the command.</summary>
     public static bool NeedsServing(Command command) =>
         command is { RaiseRevision: not null } or { OpenSession: not null } || (command.Standby is null && WritesData(command));
+
+    /// <summary>Whether the command changes users, roles or the authentication switch. A login changes none of them.</summary>
+    public static bool ChangesAccess(Command command) => command.Standby?.Passwords is not null
+        || (AuthTable.IsSupported(command.OperationCase) && command.GrantToken is null);
 
     /// <summary>Counts the changes that a standby writes, including the earlier parts of a revision that becomes complete.</summary>
     internal static long CountChanges(SourceChanges changes) =>

@@ -7,7 +7,7 @@ namespace Raft.Node.Requests;
 
 /// <summary>A linearizable read. Its result is the read index.</summary>
 internal sealed class PendingRead(
-    Action<PendingRead> process, TaskCreationOptions completionOptions, PendingRequestLimiter limiter, long deadline)
+    Action<PendingRead> process, TaskCreationOptions completionOptions, PendingRequestLimiter? limiter, long deadline)
     : PendingResponse<LogIndex>(completionOptions, limiter, bytes: 0, deadline)
 {
     /// <summary>

@@ -9,9 +9,10 @@ namespace Raft.Node.Requests;
 /// A request whose caller is waiting for the response. It counts towards the limits of <see cref="PendingRequestLimiter"/> until it is
 /// completed, which happens no later than its deadline.
 /// </summary>
+/// <param name="limiter">Null if the request is the member's own, and bypasses the <see cref="RequestIntake"/>.</param>
 /// <param name="bytes">The request size in bytes.</param>
 /// <param name="deadline">The tick at which the request expires.</param>
-internal abstract class PendingResponse(PendingRequestLimiter limiter, int bytes, long deadline) : Input
+internal abstract class PendingResponse(PendingRequestLimiter? limiter, int bytes, long deadline) : Input
 {
     private bool _isAdmitted = true;
 
@@ -55,7 +56,7 @@ internal abstract class PendingResponse(PendingRequestLimiter limiter, int bytes
         IsCompleted = true;
         List?.Remove(this);
         if (_isAdmitted)
-            limiter.Release(bytes);
+            limiter?.Release(bytes);
         return true;
     }
 }
@@ -63,7 +64,7 @@ internal abstract class PendingResponse(PendingRequestLimiter limiter, int bytes
 /// <param name="completionOptions">Determines where the caller's continuations run.</param>
 /// <param name="bytes">The request size in bytes.</param>
 /// <param name="deadline">The tick at which the request expires.</param>
-internal abstract class PendingResponse<T>(TaskCreationOptions completionOptions, PendingRequestLimiter limiter, int bytes, long deadline)
+internal abstract class PendingResponse<T>(TaskCreationOptions completionOptions, PendingRequestLimiter? limiter, int bytes, long deadline)
     : PendingResponse(limiter, bytes, deadline)
 {
     private readonly TaskCompletionSource<T> _response = new(completionOptions);

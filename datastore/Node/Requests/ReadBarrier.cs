@@ -61,6 +61,17 @@ internal sealed class ReadBarrier
         return _intake.Submit(read).Response;
     }
 
+    /// <summary>
+    /// Like <see cref="WaitAsync"/>, but for the member itself, so a learner can wait too. There is no timeout: a new attempt would get a
+    /// later index, which a member that is slower than the writes might never reach. Runs on the caller's thread.
+    /// </summary>
+    public Task WaitWithoutTimeoutAsync()
+    {
+        var read = new PendingRead(read => _pending.Add(read), _options.CompletionOptions, limiter: null, deadline: long.MaxValue);
+        _inbox.Post(read);
+        return read.Response;
+    }
+
     /// <summary>Clears the backoff that follows a failed ReadIndex request, and removes the reads that have ended.</summary>
     public void Tick()
     {

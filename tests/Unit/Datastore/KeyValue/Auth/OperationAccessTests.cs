@@ -37,10 +37,10 @@ public sealed class OperationAccessTests
         fixture.AddUserWith("holder", (Permission.Types.Type.Readwrite, "key", ""));
         using var view = fixture.Store.Store.OpenView();
 
-        var permitted = ((string[])["nobody", "user", "holder", "root"]).Where(user =>
+        var permitted = ((string[])["stranger", "user", "holder", "root"]).Where(user =>
         {
             var command = CreateCommand(operation);
-            command.Identity = user == "nobody" ? null : fixture.As(user);
+            command.Identity = user == "stranger" ? null : fixture.As(user);
             return view.CheckAccess(command) is null;
         });
 
@@ -53,7 +53,7 @@ public sealed class OperationAccessTests
 
     private static string GetExpectedCallers(Operation operation) => operation switch
     {
-        _ when ForAnyone.Contains(operation) => "nobody user holder root",
+        _ when ForAnyone.Contains(operation) => "stranger user holder root",
         _ when ForUsers.Contains(operation) => "user holder root",
         _ when ForHoldersOfTheKey.Contains(operation) => "holder root",
         _ when ForRoot.Contains(operation) => "root",
