@@ -230,6 +230,18 @@ internal static partial class LogMessages
     [LoggerMessage(141, LogLevel.Warning, "Cannot export traces to {Collector}; dropping them until it accepts them: {Problem}")]
     public static partial void TracesNotExported(this ILogger logger, string collector, string problem);
 
+    [LoggerMessage(
+        110, LogLevel.Warning,
+        "This member has not caught up since its start, because {Cause}; serving serializable reads and snapshots of revision {Revision}, "
+        + "which can lack the latest writes")]
+    public static partial void ServingOldState(this ILogger logger, string cause, long revision);
+
+    [LoggerMessage(
+        111, LogLevel.Warning,
+        "This member has not caught up since its start, because {Cause}; refusing clients, because its log has changes of users, roles or "
+        + "authentication that it has not applied. If the cluster cannot recover, stop the member and use `raft-server snapshot salvage`")]
+    public static partial void CannotCheckPermissions(this ILogger logger, string cause);
+
     [LoggerMessage(170, LogLevel.Warning, "{Problem}")]
     public static partial void NodeWarning(this ILogger logger, string problem);
 

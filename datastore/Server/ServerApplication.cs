@@ -153,6 +153,7 @@ internal static class ServerApplication
         services.AddSingleton<CallTracer>();
         services.AddSingleton<CallEntry>();
         services.AddSingleton<CallReports>();
+        services.AddSingleton<StartGate>();
         services.AddSingleton<MethodGuard>();
         services.AddSingleton<Proposer>();
         services.AddSingleton<KvService>();

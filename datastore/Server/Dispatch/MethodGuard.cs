@@ -12,27 +12,28 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Dispatch;
 
 /// <summary>Applies a method's policy to a decoded call, runs its service, and converts exceptions to gRPC statuses.</summary>
-internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, ErrorConverter errors, CallAudit audit)
+internal sealed class MethodGuard(
+    MemberHost host, StartGate start, AuthGate gate, CallerAuthenticator callers, ErrorConverter errors, CallAudit audit)
 {
-    /// <summary>Checks the session, the learner and the leader, in this order.</summary>
+    /// <summary>Checks the session, the member's start, the learner and the leader, in this order.</summary>
     /// <param name="request">Null if the method takes a stream of requests.</param>
     /// <exception cref="RpcException">This member must not serve the call.</exception>
-    public void Check(Call call, HttpContext context, IMessage? request)
+    public ValueTask CheckAsync(Call call, HttpContext context, IMessage? request)
     {
-        var policy = call.Policy;
         call.Request = request;
-        call.Session = SessionMetadata.Read(context, policy);
-        if (host.Running is not { } member)
-            return;
+        call.Session = SessionMetadata.Read(context, call.Policy);
 
-        if (member.Node.Status.IsLearner && !policy.Has(MethodTraits.OnLearner)
-            && !(policy.Has(MethodTraits.SerializableOnLearner) && request is RangeRequest { Serializable: true }))
-        {
-            throw RpcErrors.NotForLearner(context);
-        }
+        // A member can get its identity at any moment, and the service must not find one that has skipped the start gate.
+        var member = call.Policy.AwaitsStart ? host.Require() : host.Running;
+        if (member is null)
+            return default;
+        if (call.Policy.AwaitsStart && !member.Start.HasCaughtUp)
+            return CheckWhileStartingAsync(member, call, context);
 
+        CheckState(member, call, context);
         if (context.RequiresLeader() && (member.Health.LacksLeader || member.Health.TurnsClientsAway))
             throw RpcErrors.Create(NodeError.NoLeader);
+        return default;
     }
 
     /// <summary>Enforces the method's <see cref="Access"/>. A service calls this if other checks must come first.</summary>
@@ -97,10 +98,36 @@ internal sealed class MethodGuard(MemberHost host, CallerAuthenticator callers, 
         }
     }
 
-    private ValueTask AdmitAsync(ServerCallContext context, IMessage? request)
+    private async ValueTask AdmitAsync(ServerCallContext context, IMessage? request)
     {
         var call = Call.Of(context);
-        Check(call, context.GetHttpContext(), request);
-        return call.Policy.Check == CheckTime.Later ? default : AuthorizeAsync(context);
+        await CheckAsync(call, context.GetHttpContext(), request);
+        if (call.Policy.Check != CheckTime.Later)
+            await AuthorizeAsync(context);
+    }
+
+    /// <summary>A member counts as sick while it is far behind, and just afterwards. Its calls must not get "no leader" for that.</summary>
+    private async ValueTask CheckWhileStartingAsync(RunningMember member, Call call, HttpContext context)
+    {
+        if (context.RequiresLeader() && member.Health.LacksLeader)
+            throw RpcErrors.Create(NodeError.NoLeader);
+
+        await start.PassAsync(member, call);
+        CheckState(member, call, context);
+        if (context.RequiresLeader() && !member.Start.HasCaughtUp)
+            throw RpcErrors.Create(NodeError.NoLeader);
+    }
+
+    /// <summary>The checks that depend on the replicated state.</summary>
+    private void CheckState(RunningMember member, Call call, HttpContext context)
+    {
+        var policy = call.Policy;
+        if (policy.AwaitsStart && !gate.Admits(member.Node.Store.Auth, context))
+            throw new RpcException(AuthGate.Closed);
+
+        var isForLearner = policy.Has(MethodTraits.OnLearner)
+            || (policy.Has(MethodTraits.SerializableOnLearner) && call.Request is RangeRequest { Serializable: true });
+        if (member.Node.Status.IsLearner && !isForLearner)
+            throw RpcErrors.NotForLearner(context);
     }
 }

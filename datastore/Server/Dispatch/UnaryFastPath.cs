@@ -73,7 +73,7 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
     {
         try
         {
-            guard.Check(call, context, request);
+            await guard.CheckAsync(call, context, request);
             var serving = handler(request, context);
             if (deadline is not null && !await CompletesInTimeAsync(serving, deadline))
             {

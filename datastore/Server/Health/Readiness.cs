@@ -15,6 +15,7 @@ internal sealed class Readiness(MemberHost host)
     private const ulong LagMax = 5_000;
 
     private const string NoLeader = "RAFT NO LEADER";
+    private const string CatchingUp = "catching up";
     private const string Unpublished = "the member list does not have this member's client URLs yet";
     private const string Damaged = "the store is damaged; see the member's log";
 
@@ -91,7 +92,7 @@ internal sealed class Readiness(MemberHost host)
             return serializable ? null : MemberHealth.Describe(ailment);
         }
 
-        return GetReadinessError() is { } problem && !(serializable && problem is NoLeader or Unpublished) ? problem : null;
+        return GetReadinessError() is { } problem && !(serializable && problem is NoLeader or CatchingUp or Unpublished) ? problem : null;
     }
 
     /// <summary>
@@ -127,11 +128,16 @@ internal sealed class Readiness(MemberHost host)
             return MemberHealth.Describe(member.Health.Ailment);
         }
 
+        if (!member.Start.HasCaughtUp)
+        {
+            return IsDamaged ? Damaged : CatchingUp;
+        }
+
         // A returning member is not ready until it has caught up. Later, a burst of writes must not make it unready at once.
         var commit = _hasCaughtUp ? status.Commit : status.ClusterCommit;
         if (status.Role != Role.Leader && commit.Value - status.Applied.Value > LagMax)
         {
-            return "catching up";
+            return CatchingUp;
         }
 
         _hasCaughtUp = true;
@@ -154,6 +160,11 @@ internal sealed class Readiness(MemberHost host)
         if (host.Running is not { } member)
         {
             return mustRun ? NotRunning : null;
+        }
+
+        if (mustRun && member.Start.State is { Phase: StartPhase.CatchingUp } or { HasUnappliedAccessChange: true })
+        {
+            return CatchingUp;
         }
 
         if (!IsDamaged)

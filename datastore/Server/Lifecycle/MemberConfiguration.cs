@@ -104,10 +104,10 @@ internal static class MemberConfiguration
         limits.StoreWork.GetUsed = () => pace.UsedPercent;
     }
 
+    /// <summary>Returns the request timeout, which is computed as in etcd.</summary>
+    public static TimeSpan GetRequestTimeout(ServerOptions options) => TimeSpan.FromSeconds(5) + (2 * options.ElectionTimeout);
+
     /// <summary>The log can be five times this size, which must be a small part of the volume.</summary>
     private static long GetLogBytes(ServerOptions options) =>
         Math.Min(options.Memory.LogBytes, Math.Max(1 << 20, Volume.Of(options.DataDirectory).TotalBytes / 64));
-
-    /// <summary>Returns the request timeout, which is computed as in etcd.</summary>
-    private static TimeSpan GetRequestTimeout(ServerOptions options) => TimeSpan.FromSeconds(5) + (2 * options.ElectionTimeout);
 }

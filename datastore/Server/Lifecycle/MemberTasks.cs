@@ -18,6 +18,7 @@ internal static class MemberTasks
         var (node, tasks) = (member.Node, member.Tasks);
         var leadership = new LeadershipLog(logger);
         var tokens = new TokenClock(node.Store.Tokens, () => member.HasLeader, node.ReadBarrierAsync);
+        tasks.Start("Catching up", member.Start.RunAsync);
         tasks.StartPeriodic("Checking the space", stop =>
         {
             member.Space.Check(stop);

@@ -54,6 +54,7 @@ internal sealed class RunningMember : IAsyncDisposable
             },
             () => node.Members, command => node.ProposeAsync(command));
         Health = new MemberHealth(node, loop, transport, options.ElectionTimeout, _logger);
+        Start = new StartProgress(node, () => IsWaitingForSpace || Space.IsFull, options, time, _logger);
         Corruption = new CorruptionCheck(node, Actions, Hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
     }
 
@@ -75,6 +76,8 @@ internal sealed class RunningMember : IAsyncDisposable
     public CorruptionCheck Corruption { get; }
 
     public MemberHealth Health { get; }
+
+    public StartProgress Start { get; }
 
     public BackgroundTaskRunner Tasks { get; }
 

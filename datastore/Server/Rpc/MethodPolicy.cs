@@ -72,6 +72,15 @@ internal enum MethodTraits
 
     /// <summary>Each connection has capacity for one such call, so a client that is connected can watch and keep its leases.</summary>
     Prepaid = 16,
+
+    /// <summary>
+    /// A member serves the method before it has caught up after its start. Only a method that reveals neither data nor users may have this
+    /// trait. All others wait.
+    /// </summary>
+    WhileStarting = 32,
+
+    /// <summary>A survivor serves the method from its own state. A read of keys must also be serializable.</summary>
+    OnSurvivor = 64,
 }
 
 /// <summary>A row of the <see cref="MethodTable"/>. It is also the metadata of the method's endpoint.</summary>
@@ -86,6 +95,9 @@ internal sealed record MethodPolicy(
 
     /// <summary>The method with the last part of its service, such as <c>KV/Put</c>.</summary>
     public string ShortName { get; init; } = "";
+
+    /// <summary>Whether a call waits until the member has caught up after its start. The peer port never waits.</summary>
+    public bool AwaitsStart => Access != Access.Peer && !Has(MethodTraits.WhileStarting);
 
     public bool Has(MethodTraits trait) => (Traits & trait) != MethodTraits.None;
 }

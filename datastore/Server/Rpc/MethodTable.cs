@@ -14,41 +14,42 @@ internal static class MethodTable
 {
     private const MethodKind Admin = MethodKind.Administration;
 
-    private static readonly MethodPolicy Reflection = new("ServerReflectionInfo", Read, Anyone, OnArrival, Ignored, OnLearner | Lasting);
+    private static readonly MethodPolicy Reflection =
+        new("ServerReflectionInfo", Read, Anyone, OnArrival, Ignored, OnLearner | WhileStarting | Lasting);
 
     public static IReadOnlyList<MethodPolicy> All { get; } =
     [
         .. Service(
             "etcdserverpb.KV",
-            new("Range", Read, User, Later, Accepted, SerializableOnLearner | NotOnStandby),
-            new("RangeStream", Read, User, Later, Accepted, SerializableOnLearner | NotOnStandby),
+            new("Range", Read, User, Later, Accepted, SerializableOnLearner | OnSurvivor | NotOnStandby),
+            new("RangeStream", Read, User, Later, Accepted, SerializableOnLearner | OnSurvivor | NotOnStandby),
             new("Put", Write, User, Later, Stamped, NotOnStandby),
             new("DeleteRange", Write, User, Later, Stamped, NotOnStandby),
-            new("Txn", Write, User, Later, Stamped, NotOnStandby),
+            new("Txn", Write, User, Later, Stamped, OnSurvivor | NotOnStandby),
             new("Compact", Admin, Root, Later, Stamped)),
         .. Service("etcdserverpb.Watch", new MethodPolicy("Watch", Read, User, Later, Refused, Lasting | Prepaid)),
         .. Service(
             "etcdserverpb.Lease",
             new("LeaseGrant", Write, User, Later, Stamped, NotOnStandby),
             new("LeaseRevoke", Write, User, Later, Stamped, NotOnStandby),
-            new("LeaseKeepAlive", Read, Anyone, OnArrival, Refused, NotOnStandby | Prepaid),
+            new("LeaseKeepAlive", Read, Anyone, OnArrival, Refused, WhileStarting | NotOnStandby | Prepaid),
             new("LeaseTimeToLive", Read, User, OnArrival, Accepted),
             new("LeaseLeases", Read, User, Later, Accepted)),
         .. Service(
             "etcdserverpb.Cluster",
-            new("MemberList", Read, User, Later, Accepted),
+            new("MemberList", Read, User, Later, Accepted, OnSurvivor),
             new("MemberAdd", Admin, Root, Later, Refused),
             new("MemberRemove", Admin, Root, OnArrival, Refused),
             new("MemberUpdate", Admin, Root, OnArrival, Refused),
             new("MemberPromote", Admin, Root, OnArrival, Refused)),
         .. Service(
             "etcdserverpb.Maintenance",
-            new("Status", Read, Anyone, OnArrival, Accepted, OnLearner),
+            new("Status", Read, Anyone, OnArrival, Accepted, OnLearner | WhileStarting),
             new("Alarm", Admin, Root, Later, Stamped),
-            new("Defragment", Admin, Root, OnArrival, Refused),
-            new("Hash", Read, Root, OnArrival, Accepted),
-            new("HashKV", Read, Root, OnArrival, Accepted),
-            new("Snapshot", Admin, Root, OnArrival, Accepted, OnLearner | Lasting),
+            new("Defragment", Admin, Root, OnArrival, Refused, OnSurvivor),
+            new("Hash", Read, Root, OnArrival, Accepted, OnSurvivor),
+            new("HashKV", Read, Root, OnArrival, Accepted, OnSurvivor),
+            new("Snapshot", Admin, Root, OnArrival, Accepted, OnLearner | OnSurvivor | Lasting),
             new("MoveLeader", Admin, Root, OnArrival, Refused),
             new("Downgrade", Admin, Root, OnArrival, Stamped)),
         .. Service(
@@ -108,7 +109,8 @@ internal static class MethodTable
             new("Follow", Admin, Root, AfterBarrier, Refused, Lasting)),
         .. Service("raft.v1.Migration", new MethodPolicy("RaiseRevision", Admin, Root, Later, Refused, NotOnStandby)),
         .. Service("raft.v1.Passwords", new MethodPolicy("Ensure", Admin, Root, AfterBarrier, Refused)),
-        .. Service("raft.v1.MemberStatus", new MethodPolicy("Watch", Read, Anyone, OnArrival, Accepted, OnLearner | Lasting)),
+        .. Service(
+            "raft.v1.MemberStatus", new MethodPolicy("Watch", Read, Anyone, OnArrival, Accepted, OnLearner | WhileStarting | Lasting)),
         .. Service(
             "raft.v1.Bootstrap",
             new("Identity", Read, Peer, OnArrival, Accepted, OnLearner),
@@ -119,8 +121,8 @@ internal static class MethodTable
             new("ForceNewCluster", Admin, Peer, OnArrival, Refused, OnLearner)),
         .. Service(
             "grpc.health.v1.Health",
-            new("Check", Read, Anyone, OnArrival, Ignored, OnLearner),
-            new("Watch", Read, Anyone, OnArrival, Ignored, OnLearner | Lasting)),
+            new("Check", Read, Anyone, OnArrival, Ignored, OnLearner | WhileStarting),
+            new("Watch", Read, Anyone, OnArrival, Ignored, OnLearner | WhileStarting | Lasting)),
         .. Service("grpc.reflection.v1.ServerReflection", Reflection),
         .. Service("grpc.reflection.v1alpha.ServerReflection", Reflection),
     ];

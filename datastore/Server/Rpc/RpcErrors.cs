@@ -48,6 +48,19 @@ internal static class RpcErrors
     public static RpcException Fenced() =>
         new(new Status(StatusCode.Unavailable, "raftserver: this member belongs to a cluster that a recovery has replaced"));
 
+    /// <summary>It is not "no leader", after which etcd's client would end a watch for good.</summary>
+    public static RpcException NotCaughtUp() => new(new Status(
+        StatusCode.Unavailable, "raftserver: this member has not caught up with its cluster since its start; use another member"));
+
+    /// <summary>
+    /// Applications should try another member. An administrator must see the message, and etcdctl would repeat a snapshot forever after
+    /// UNAVAILABLE.
+    /// </summary>
+    public static RpcException CannotCheckPermissions(MethodPolicy policy) => new(new Status(
+        policy.Kind == MethodKind.Administration ? StatusCode.FailedPrecondition : StatusCode.Unavailable,
+        "raftserver: this member cannot check permissions, because it has not applied the latest changes of users, roles or "
+        + "authentication; if the cluster cannot recover, stop the member and use 'raft-server snapshot salvage'"));
+
     /// <summary>The error of a list whose member has been restarted with another store.</summary>
     public static RpcException StoreClosed() => new(new Status(StatusCode.Unavailable, "raftserver: this member has closed its store"));
 

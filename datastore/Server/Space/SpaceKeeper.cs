@@ -34,6 +34,7 @@ internal sealed class SpaceKeeper
     private long _filesCheckedAt;
     private long? _warnedAt;
     private long? _stalledFileBytes;
+    private volatile bool _isFull;
 
     public SpaceKeeper(
         Node.Node node, OwnActions actions, RocksStore files, Func<long> getSpareLogBytes, long quotaBytes, TimeProvider time,
@@ -45,6 +46,9 @@ internal sealed class SpaceKeeper
     }
 
     public StoreRewrites Rewrites { get; }
+
+    /// <summary>Whether this member's volume had only its reserve left at the last measurement. Thread-safe.</summary>
+    public bool IsFull => _isFull;
 
     /// <summary>Adapts the store to the free space, and informs the node. It starts nothing. Thread-safe.</summary>
     public void Report() => Apply(new(default, _quotaBytes, StoreBytes: 0), compactedRevision: 0);
@@ -127,6 +131,7 @@ internal sealed class SpaceKeeper
             };
             plan = SpacePolicy.Decide(facts);
             _files.Fit(_fit = plan.Fit);
+            _isFull = plan.Report.RoomBytes <= 0;
         }
 
         _node.ReportSpace(plan.Report with { WrittenBytes = written });

@@ -140,12 +140,12 @@ public sealed class LocalCluster : IAsyncDisposable
             await WaitUntilReadyAsync(member);
     }
 
-    public Task WaitUntilReadyAsync(LocalMember member) => WaitUntilAsync($"member {member.Name} is ready", member, async () =>
-    {
-        using var http = new HttpClient();
-        using var response = await http.GetAsync(new Uri(member.MetricsUrl + Program.ReadyPath));
-        return response.IsSuccessStatusCode;
-    });
+    public Task WaitUntilReadyAsync(LocalMember member) =>
+        WaitUntilAsync($"member {member.Name} is ready", member, () => member.ProbeAsync(Program.ReadyPath));
+
+    /// <summary>Waits until a member answers, which it does long before it is ready.</summary>
+    public static Task WaitUntilLiveAsync(LocalMember member) =>
+        WaitUntilAsync($"member {member.Name} is live", member, () => member.ProbeAsync("/livez"));
 
     /// <summary>Waits until each member has applied the highest cluster version that it supports.</summary>
     public async Task WaitForLatestVersionAsync()

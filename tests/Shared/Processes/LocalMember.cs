@@ -32,4 +32,12 @@ public sealed class LocalMember(string name, string dataDirectory)
     public bool IsRunning => Process is { HasExited: false };
 
     internal IReadOnlyList<string> Arguments { get; set; } = [];
+
+    /// <summary>Whether a health check on the metrics port passes.</summary>
+    public async Task<bool> ProbeAsync(string path)
+    {
+        using var http = new HttpClient();
+        using var response = await http.GetAsync(new Uri(MetricsUrl + path));
+        return response.IsSuccessStatusCode;
+    }
 }

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Tests.Lifecycle;
 
 namespace Raft.Server.Tests.BackgroundTasks;
 
@@ -63,6 +64,24 @@ public sealed class DamageTests : IAsyncDisposable
         _cluster.Restart(down);
         Assert.Equal(ServerCommand.DataDamaged, await damaged.Process.WaitForExitAsync());
         await Kv(down).PutAsync(new() { Key = Other });
+    }
+
+    [Fact]
+    public async Task A_member_that_meets_damage_in_its_replay_serves_its_intact_keys_but_no_watch()
+    {
+        var leader = await StartAsync(2);
+        var damaged = _cluster.Members.First(member => member != leader);
+        await Kv(leader).PutAsync(new() { Key = Other });
+        await DamageAsync(damaged);
+        await Kv(leader).TxnAsync(new() { Success = { new RequestOp { RequestPut = new() { Key = Key, IgnoreValue = true } } } });
+        await damaged.Process!.KillAsync();
+
+        using var restarted = await RestartedMember.StartAsync(_cluster, damaged);
+        await restarted.WaitUntilItGivesUpAsync();
+
+        Assert.Single((await restarted.Kv.RangeAsync(new() { Key = Other, Serializable = true })).Kvs);
+        await AssertFailsAsync(StatusCode.Unavailable, restarted.WatchAsync());
+        await AssertFailsAsync(StatusCode.Unavailable, restarted.Kv.PutAsync(new() { Key = Other }).ResponseAsync);
     }
 
     [Fact]

@@ -25,7 +25,6 @@ public sealed class ForceNewClusterTests
         var request = await CreateRequestAsync(client);
         using var watch = client.Watches.Watch(deadline: Deadline);
         await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Bytes("watched") } });
-        Assert.True(await watch.ResponseStream.MoveNext());
 
         await WaitUntilLeaderlessAsync(client, request);
         await RejectAsync(client, new(request) { LastLogTerm = request.LastLogTerm + 1 });

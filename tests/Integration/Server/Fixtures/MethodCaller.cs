@@ -71,7 +71,9 @@ internal sealed class MethodCaller(string clientUrl, string peerUrl) : IDisposab
             {
             }
 
-            return "";
+            return method.OutputType == WatchResponse.Descriptor
+                ? WatchResponse.Parser.ParseFrom(call.ResponseStream.Current).CancelReason
+                : "";
         }
         catch (RpcException error)
         {
@@ -88,7 +90,8 @@ internal sealed class MethodCaller(string clientUrl, string peerUrl) : IDisposab
         using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Stop);
         using var body = new StreamReader(await response.Content.ReadAsStreamAsync(Stop), Encoding.UTF8);
         var line = await body.ReadLineAsync(Stop);
-        return response.IsSuccessStatusCode ? "" : line!;
+        var isRefusedWatch = line?.Contains("cancel_reason", StringComparison.Ordinal) == true;
+        return response.IsSuccessStatusCode && !isRefusedWatch ? "" : line!;
     }
 
     private IMessage CreateRequest(MessageDescriptor type)

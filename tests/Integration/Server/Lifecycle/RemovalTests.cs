@@ -86,20 +86,11 @@ public sealed class RemovalTests
             await bootstrap.InitializeAsync(new() { ClusterId = 7, MemberId = self.ID, Members = { self, voter } }) is not null);
 
         var status = await new Maintenance.MaintenanceClient(cluster.GetChannel(joining)).StatusAsync(new(), cancellationToken: Stop);
-        var listing = new Cluster.ClusterClient(cluster.GetChannel(joining)).MemberListAsync(new(), cancellationToken: Stop).ResponseAsync;
+        using var http = new HttpClient();
+        var listed = System.Text.Json.Nodes.JsonNode.Parse(await http.GetStringAsync($"{joining.PeerUrl}/members", Stop))!.AsArray();
 
         Assert.Equal(isLearner, status.IsLearner);
-        if (isLearner)
-        {
-            // This status code makes clients try their next endpoint.
-            var rejection = await Assert.ThrowsAsync<RpcException>(() => listing);
-            Assert.Equal(
-                (StatusCode.Unavailable, "etcdserver: rpc not supported for learner"), (rejection.StatusCode, rejection.Status.Detail));
-        }
-        else
-        {
-            Assert.Equal([self, voter], (await listing).Members);
-        }
+        Assert.Equal([joining.PeerUrl, voter.PeerURLs[0]], listed.Select(member => (string?)member!["peerURLs"]![0]));
     }
 
     [Fact]

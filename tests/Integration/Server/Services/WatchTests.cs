@@ -249,9 +249,9 @@ public sealed class WatchTests
             new Watch.WatchClient(cluster.GetChannel(member)).Watch(new Metadata { { "hasleader", "true" } }));
         await watch.CreateAsync(new() { Key = Bytes("a") });
 
-        Assert.True((await watch.NextAsync()).Created);
         cluster.Members[1..].ForEach(cluster.Restart);
         await cluster.WaitUntilReadyAsync();
+        Assert.True((await watch.NextAsync()).Created);
         await new KV.KVClient(cluster.GetChannel(member)).PutAsync(new() { Key = Bytes("a") }, cancellationToken: Stop);
         Assert.Single((await watch.NextAsync()).Events);
     }
