@@ -57,6 +57,7 @@ internal sealed class RobustnessRun(TestbedCluster cluster, TestbedSetup setup, 
         using var goClient = new GoClient(cluster.All, history, _clock, ReportViolation);
         await using var backgroundClients = new BackgroundClients(seed + Clients, cluster.All, firstRevision, _clock, ReportViolation);
         await using var caches = new CachingClients(setup, cluster.All, listed.Range, firstRevision, ReportViolation);
+        await using var starts = new StartCheck(cluster.All, () => backgroundClients.Revision, ReportViolation);
         try
         {
             var restarting = cluster.RestartExitedMembersAsync(stopping.Token);
@@ -101,7 +102,7 @@ internal sealed class RobustnessRun(TestbedCluster cluster, TestbedSetup setup, 
                 $"not every watcher has received all events up to revision {lastRevision}: {backgroundClients}\n{await DescribeAsync()}");
         if (await caches.FindLaggingAsync(lastRevision, new ActiveTimeout(ProgressTimeout)) is { } lagging)
             ReportViolation($"a cache was not compared with a list of revision {lastRevision}: {lagging}\n{await DescribeAsync()}");
-        report($"  {caches}");
+        report($"  {caches}; {starts}");
         if (cluster.UnexpectedExits.Concat(_violations).ToList() is { Count: > 0 } violations)
             throw new RobustnessException(string.Join('\n', violations));
         Check(history.Operations, firstRevision, backgroundClients, lastRevision);

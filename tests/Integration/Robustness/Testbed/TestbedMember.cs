@@ -36,7 +36,12 @@ internal sealed class TestbedMember : IAsyncDisposable
         Leases = new Lease.LeaseClient(_channel);
     }
 
+    /// <summary>Raised just before a process starts.</summary>
+    public event Action<TestbedMember>? Starting;
+
     public int Index { get; }
+
+    public bool RunsPreviousRelease { get; private set; }
 
     public string Name => ((char)('a' + Index)).ToString();
 
@@ -99,6 +104,7 @@ internal sealed class TestbedMember : IAsyncDisposable
     /// </summary>
     public void Start(bool isNewCluster, string initialCluster)
     {
+        RunsPreviousRelease = isNewCluster && _setup.StartsWithPreviousRelease(Index);
         _arguments =
         [
             .. _setup.MemoryBytes is { } bytes ? MemoryGroup.Create(_network.NamespaceOf(Index), bytes) : [],
@@ -114,8 +120,13 @@ internal sealed class TestbedMember : IAsyncDisposable
     }
 
     /// <summary>Restarts the server with the same arguments, unless it is running.</summary>
-    public void Restart() =>
-        Disk.Use(() => _process = IsRunning ? _process : ChildProcess.Start(_arguments[0], _arguments[1..], onLine: Log));
+    public void Restart() => Disk.Use(() =>
+    {
+        if (IsRunning)
+            return;
+        Starting?.Invoke(this);
+        _process = ChildProcess.Start(_arguments[0], _arguments[1..], onLine: Log);
+    });
 
     /// <summary>Kills the process, and discards all that it has not synced.</summary>
     public Task CutPowerAsync() => Disk.CutPowerAsync(async () =>

@@ -41,6 +41,9 @@ internal sealed class BackgroundClients : IAsyncDisposable
     /// <summary>The number of events received, summed over all watchers.</summary>
     public int Events { get; private set; }
 
+    /// <summary>The latest revision that a watcher has received.</summary>
+    public long Revision => _records.Max(record => record.Next - 1);
+
     public int Leases => _leases.Count;
 
     public Task HoldLeasesAsync(CancellationToken stop) =>
