@@ -44,6 +44,26 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
         await AssertStaleAsync(proposal, "Done");
     });
 
+    /// <summary>After the crash, the survivor does not know that its last entries are committed, and it never catches up.</summary>
+    [Fact]
+    public async Task A_cluster_with_authentication_recovers_from_a_survivor_that_has_crashed()
+    {
+        await Sample.PatchAsync("""{"auth": {"enabled": true}}""");
+        await Cluster.WaitAsync("authentication", status => (bool?)status["access"]?["authEnabled"] == true);
+        await Sample.WaitUntilStableAsync(3);
+
+        await UnderLoadAsync("lose a majority, and kill the survivor", async _ =>
+        {
+            await LoseVolumesAsync(Majority);
+            await Kubernetes.Machine.KillAsync(Namespace, Survivor);
+            await Until.NoProblemAsync("a proposal", Timeout, async _ => await ReadProposalAsync() is null ? "none" : null);
+            await FollowGuideAsync();
+        });
+
+        Assert.Contains("Status: true", await Sample.PluginAsync("ctl", "--", "auth", "status"), StringComparison.Ordinal);
+        await DiscardSampleAsync();
+    }
+
     [Fact]
     [Trait("Duration", "long")]
     [Trait("Scenario", "Q1")]

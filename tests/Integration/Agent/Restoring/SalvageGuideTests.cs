@@ -39,7 +39,7 @@ public sealed partial class SalvageGuideTests
             await (end == "stopped" ? member.Process!.TerminateAsync() : member.Process!.KillAsync());
         ListLogs("*").ForEach(File.Delete);
 
-        var revision = await FollowGuideAsync(cluster);
+        var revision = await FollowGuideAsync(cluster, cluster.Members);
 
         if (end != "killed")
             Assert.Equal(states.Keys.Max(), revision);
@@ -48,6 +48,30 @@ public sealed partial class SalvageGuideTests
 
         List<string> ListLogs(string pattern) =>
             [.. cluster.Members.SelectMany(member => Directory.GetFiles(Path.Combine(member.DataDirectory, "log"), pattern))];
+    }
+
+    /// <summary>A snapshot of the survivor would lack the last write, because only the next entry records that it is committed.</summary>
+    [Fact]
+    public async Task After_a_power_failure_a_survivor_is_salvaged_with_the_last_write_that_it_has_served()
+    {
+        await using var cluster = await LocalCluster.StartAsync(size: 3);
+        var states = await WriteAsync(cluster);
+        var survivor = await cluster.WaitForLeaderAsync();
+        await Task.WhenAll(cluster.Members.Select(static member => member.Process!.KillAsync()));
+        foreach (var lost in cluster.Members.Except([survivor]))
+        {
+            Directory.Delete(lost.DataDirectory, recursive: true);
+            Directory.CreateDirectory(lost.DataDirectory);
+        }
+
+        cluster.Restart(survivor);
+        await LocalCluster.WaitUntilLiveAsync(survivor);
+        await survivor.Process!.TerminateAsync();
+
+        var revision = await FollowGuideAsync(cluster, survivors: [survivor]);
+
+        Assert.Equal(states.Keys.Max(), revision);
+        await AssertRestoredAsync(cluster.GetChannel(survivor), revision, states[revision]);
     }
 
     [Fact]
@@ -98,10 +122,10 @@ public sealed partial class SalvageGuideTests
     }
 
     /// <returns>The revision that the salvage has reported.</returns>
-    private static async Task<long> FollowGuideAsync(LocalCluster cluster)
+    private static async Task<long> FollowGuideAsync(LocalCluster cluster, List<LocalMember> survivors)
     {
         var dryRuns = await Task.WhenAll(
-            cluster.Members.Select(async member => (Member: member, Output: await RunAsync(cluster, member, block: 0))));
+            survivors.Select(async member => (Member: member, Output: await RunAsync(cluster, member, block: 0))));
         var chosen = dryRuns.MaxBy(static run => (Read(run.Output, "Reached: +term"), Read(run.Output, "Reached:.*index")));
         var revision = Read(await RunAsync(cluster, chosen.Member, block: 1), "Writes after revision");
         Assert.Equal(Read(chosen.Output, "Revision:"), revision);
