@@ -43,7 +43,7 @@ internal sealed class StartGate(MemberHost host, ServerOptions options, TimeProv
         while (true)
         {
             var state = member.Start.State;
-            if (state.HasUnappliedAccessChange)
+            if (state.MayHaveOutdatedAccess)
                 throw RpcErrors.CannotCheckPermissions(call.Policy);
             if (Admits(state.Phase, call))
                 return state;

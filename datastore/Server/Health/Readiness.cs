@@ -162,7 +162,7 @@ internal sealed class Readiness(MemberHost host)
             return mustRun ? NotRunning : null;
         }
 
-        if (mustRun && member.Start.State is { Phase: StartPhase.CatchingUp } or { HasUnappliedAccessChange: true })
+        if (mustRun && member.Start.State is { Phase: StartPhase.CatchingUp } or { MayHaveOutdatedAccess: true })
         {
             return CatchingUp;
         }

@@ -28,6 +28,9 @@ internal sealed class StartProgress(Node.Node node, Func<bool> isFull, ServerOpt
     /// <summary>The last check at which the member was able to apply entries, or had applied some.</summary>
     private long _workedAt = time.GetTimestamp();
 
+    /// <summary>Whether the log has once had all entries that a leader had committed.</summary>
+    private bool _hasReceivedMissedEntries;
+
     public StartState State => _published.State;
 
     public bool HasCaughtUp => State.Phase == StartPhase.CaughtUp;
@@ -63,8 +66,17 @@ internal sealed class StartProgress(Node.Node node, Func<bool> isFull, ServerOpt
 
     private async Task<StartState> AssessAsync()
     {
-        var phase = FindPhase(node.Status);
-        return phase == StartPhase.CatchingUp ? new(phase) : new(phase, await _accessChanges.HasUnappliedChangeAsync());
+        var status = node.Status;
+        var hasLeader = status.Consensus.Leader != MemberId.None;
+        _hasReceivedMissedEntries |= hasLeader && status.Consensus.Commit >= status.Consensus.ClusterCommit;
+        var phase = FindPhase(status);
+        if (phase == StartPhase.CatchingUp)
+            return new(phase);
+
+        // A full volume can keep a change of access out of the log. The other members work, so no recovery needs this one.
+        if (phase == StartPhase.Stuck && hasLeader && !_hasReceivedMissedEntries)
+            return new(phase, MayHaveOutdatedAccess: true);
+        return new(phase, await _accessChanges.HasUnappliedChangeAsync());
     }
 
     private StartPhase FindPhase(NodeStatus status)
@@ -98,7 +110,7 @@ internal sealed class StartProgress(Node.Node node, Func<bool> isFull, ServerOpt
             return;
 
         var cause = state.Phase == StartPhase.Survivor ? "it has not reached a leader" : "its store is damaged or its volume is full";
-        if (state.HasUnappliedAccessChange)
+        if (state.MayHaveOutdatedAccess)
             logger.CannotCheckPermissions(cause);
         else
             logger.ServingOldState(cause, node.Store.Revision);

@@ -17,5 +17,5 @@ internal enum StartPhase
     CaughtUp,
 }
 
-/// <param name="HasUnappliedAccessChange">Whether the log of a survivor or a stuck member may have outdated its users and roles.</param>
-internal readonly record struct StartState(StartPhase Phase, bool HasUnappliedAccessChange = false);
+/// <param name="MayHaveOutdatedAccess">Whether a survivor or a stuck member has reason to doubt its users and roles.</param>
+internal readonly record struct StartState(StartPhase Phase, bool MayHaveOutdatedAccess = false);

@@ -58,8 +58,9 @@ internal static class RpcErrors
     /// </summary>
     public static RpcException CannotCheckPermissions(MethodPolicy policy) => new(new Status(
         policy.Kind == MethodKind.Administration ? StatusCode.FailedPrecondition : StatusCode.Unavailable,
-        "raftserver: this member cannot check permissions, because it has not applied the latest changes of users, roles or "
-        + "authentication; if the cluster cannot recover, stop the member and use 'raft-server snapshot salvage'"));
+        "raftserver: this member cannot check permissions, because entries that it cannot apply may change users, roles or "
+        + "authentication; use another member, or free its volume if that is full. If the cluster cannot recover, stop the member and "
+        + "use 'raft-server snapshot salvage'"));
 
     /// <summary>The error of a list whose member has been restarted with another store.</summary>
     public static RpcException StoreClosed() => new(new Status(StatusCode.Unavailable, "raftserver: this member has closed its store"));

@@ -54,7 +54,9 @@ public sealed class MixedVersionTests
         }
 
         var (kv, key) = (new KV.KVClient(cluster.GetChannel(first)), ByteString.CopyFromUtf8("1/once"));
-        Assert.Single((await kv.RangeAsync(new() { Key = key, Serializable = true })).Kvs);
+        await LocalCluster.WaitUntilAsync(
+            "the member serves as a survivor", first,
+            async () => (await kv.RangeAsync(new() { Key = key, Serializable = true })).Kvs.Count == 1);
         var refusal = await Assert.ThrowsAsync<RpcException>(() => kv.RangeAsync(new() { Key = key }).ResponseAsync);
         Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
 

@@ -4,7 +4,7 @@ using System.Diagnostics;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
-using static Raft.Server.Tests.Admission.BulkClient;
+using static Raft.Server.Tests.Fixtures.BulkClient;
 
 namespace Raft.Server.Tests.Admission;
 

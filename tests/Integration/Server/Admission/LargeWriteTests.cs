@@ -3,7 +3,7 @@
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using static Raft.Server.Tests.Admission.BulkClient;
+using static Raft.Server.Tests.Fixtures.BulkClient;
 
 namespace Raft.Server.Tests.Admission;
 

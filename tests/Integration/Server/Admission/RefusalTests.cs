@@ -4,7 +4,7 @@ using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Limits;
-using static Raft.Server.Tests.Admission.BulkClient;
+using static Raft.Server.Tests.Fixtures.BulkClient;
 
 namespace Raft.Server.Tests.Admission;
 

@@ -5,7 +5,7 @@ using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Server.Tests.Gateway;
 using Raft.Server.Tests.Snapshots;
-using static Raft.Server.Tests.Admission.BulkClient;
+using static Raft.Server.Tests.Fixtures.BulkClient;
 
 namespace Raft.Server.Tests.Admission;
 

@@ -4,7 +4,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Tests.Lifecycle;
 
 namespace Raft.Server.Tests.BackgroundTasks;
 

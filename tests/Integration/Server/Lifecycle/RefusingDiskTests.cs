@@ -2,7 +2,6 @@
 
 using Grpc.Core;
 using Raft.Protocol.Etcd;
-using Raft.Server.Tests.Admission;
 using Raft.Server.Tests.Backups;
 
 namespace Raft.Server.Tests.Lifecycle;

@@ -5,7 +5,6 @@ using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Server.Rpc;
-using Raft.Server.Tests.Admission;
 
 namespace Raft.Server.Tests.Lifecycle;
 
@@ -62,7 +61,7 @@ public sealed partial class RestartTests
         while (!await restarted.ProbeAsync("/readyz"));
 
         Assert.All(denials, denial => Assert.DoesNotMatch(": $", denial));
-        Assert.Empty(results.Except(denials).Where(result => !result.Contains(RestartedMember.NotCaughtUp, StringComparison.Ordinal)));
+        Assert.DoesNotContain(results.Except(denials), result => !result.Contains(RestartedMember.NotCaughtUp, StringComparison.Ordinal));
     }
 
     [Theory]

@@ -3,7 +3,6 @@
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Tests.Admission;
 using Raft.Server.Tests.BackgroundTasks;
 
 namespace Raft.Server.Tests.Lifecycle;
@@ -60,41 +59,24 @@ public sealed class SurvivorTests
 
     [Fact]
     [Trait("Needs", "programs")]
-    public async Task A_member_whose_log_finds_no_space_serves_reads_and_repairs_and_catches_up_when_space_returns()
-    {
-        Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a file system needs root");
-        await using var cluster = new LocalCluster(ServerProgram.Raft, size: 3);
-        var (full, folder) = (cluster.Members[0], cluster.Members[0].DataDirectory);
-        await FreeSpaceGuideTests.ShellAsync($"mkdir -p '{folder}'; mount -t tmpfs -o size=128m,mode=700 tmpfs '{folder}'");
-        try
+    public Task A_full_member_that_has_missed_little_catches_up_and_serves_reads() => RestartOnFullVolumeAsync(
+        miss: other => new BulkClient(other).FillAsync("new/", 1, valueBytes: 900_000),
+        check: async full => Assert.Equal((10, 1), (await full.CountAsync("old/"), await full.CountAsync("new/"))));
+
+    [Fact]
+    [Trait("Needs", "programs")]
+    public Task A_full_member_whose_log_lacks_the_change_of_access_serves_no_stranger() => RestartOnFullVolumeAsync(
+        miss: async other =>
         {
-            cluster.StartAll();
-            await cluster.WaitForLatestVersionAsync();
-            await new BulkClient(cluster.GetChannel(full)).FillAsync("old/", 10, valueBytes: 10);
-            await full.Process!.TerminateAsync();
-            var other = new BulkClient(cluster.GetChannel(cluster.Members[1]));
-            await other.FillAsync("new/", 8, valueBytes: 1_000_000);
-            var fillerBytes = new DriveInfo(folder).AvailableFreeSpace - (512 << 10);
-            await FreeSpaceGuideTests.ShellAsync($"fallocate -l {fillerBytes} '{folder}/filler'");
-
-            using var restarted = await RestartedMember.StartAsync(cluster, full);
-            await restarted.WaitUntilItGivesUpAsync();
-
-            Assert.Equal(10, await restarted.CountAsync("old/"));
-
-            // The member forwards the compaction, but cannot learn its result.
-            await Record.ExceptionAsync(() => restarted.Kv.CompactAsync(new() { Revision = 3 }, cancellationToken: Stop).ResponseAsync);
-            using var compacted = other.Kv.RangeAsync(new() { Key = BulkClient.Bytes("old/"), Revision = 2 }, cancellationToken: Stop);
-            Assert.Equal(StatusCode.OutOfRange, (await Assert.ThrowsAsync<RpcException>(() => compacted.ResponseAsync)).StatusCode);
-            File.Delete($"{folder}/filler");
-            await cluster.WaitUntilReadyAsync(full);
-            Assert.Equal(8, await restarted.CountAsync("new/"));
-        }
-        finally
+            await new BulkClient(other).FillAsync("new/", 60, valueBytes: 900_000);
+            await RestartedMember.EnableAuthenticationAsync(other);
+        },
+        check: async full =>
         {
-            await FreeSpaceGuideTests.ShellAsync($"umount --lazy '{folder}'");
-        }
-    }
+            await full.WaitUntilItGivesUpAsync();
+            var refusal = await Assert.ThrowsAsync<RpcException>(() => full.CountAsync("old/"));
+            Assert.Contains("cannot check permissions", refusal.Status.Detail, StringComparison.Ordinal);
+        });
 
     [Fact]
     public async Task A_new_member_that_has_received_nothing_is_no_survivor()
@@ -114,6 +96,36 @@ public sealed class SurvivorTests
         {
             var refusal = await Assert.ThrowsAsync<RpcException>(() => joining.CountAsync("k/"));
             Assert.Contains(RestartedMember.NotCaughtUp, refusal.Status.Detail, StringComparison.Ordinal);
+        }
+    }
+
+    /// <param name="miss">Writes to another member while the first one is down.</param>
+    /// <param name="check">Runs after its restart. It must catch up when its space returns afterwards.</param>
+    private static async Task RestartOnFullVolumeAsync(Func<ChannelBase, Task> miss, Func<RestartedMember, Task> check)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a file system needs root");
+        await using var cluster = new LocalCluster(ServerProgram.Raft, size: 3);
+        var (full, folder) = (cluster.Members[0], cluster.Members[0].DataDirectory);
+        await FreeSpaceGuideTests.ShellAsync($"mkdir -p '{folder}'; mount -t tmpfs -o size=256m,mode=700 tmpfs '{folder}'");
+        try
+        {
+            cluster.StartAll();
+            await cluster.WaitForLatestVersionAsync();
+            await new BulkClient(cluster.GetChannel(full)).FillAsync("old/", 10, valueBytes: 10);
+            await full.Process!.TerminateAsync();
+            await miss(cluster.GetChannel(cluster.Members[1]));
+            var fillerBytes = new DriveInfo(folder).AvailableFreeSpace - (512 << 10);
+            await FreeSpaceGuideTests.ShellAsync($"fallocate -l {fillerBytes} '{folder}/filler'");
+
+            using var restarted = await RestartedMember.StartAsync(cluster, full);
+            await check(restarted);
+
+            File.Delete($"{folder}/filler");
+            await cluster.WaitUntilReadyAsync(full);
+        }
+        finally
+        {
+            await FreeSpaceGuideTests.ShellAsync($"umount --lazy '{folder}'");
         }
     }
 }

@@ -2,9 +2,8 @@
 
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
-using Raft.Server.Tests.Admission;
 using Raft.Server.Tests.Gateway;
-using static Raft.Server.Tests.Admission.BulkClient;
+using static Raft.Server.Tests.Fixtures.BulkClient;
 
 namespace Raft.Server.Tests.Services;
 

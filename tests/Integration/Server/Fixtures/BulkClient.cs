@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 
-namespace Raft.Server.Tests.Admission;
+namespace Raft.Server.Tests.Fixtures;
 
 /// <summary>Fills, counts and deletes prefixes.</summary>
 internal sealed class BulkClient(ChannelBase channel)

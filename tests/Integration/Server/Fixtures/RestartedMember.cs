@@ -3,9 +3,8 @@
 using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
-using Raft.Server.Tests.Admission;
 
-namespace Raft.Server.Tests.Lifecycle;
+namespace Raft.Server.Tests.Fixtures;
 
 /// <summary>Talks to a member from the moment at which it answers after a restart.</summary>
 internal sealed class RestartedMember(LocalMember member) : IDisposable
