@@ -33,7 +33,14 @@ public sealed class DirectoryReplacement : IDisposable
     /// <summary>The directory in which the caller creates the store, with the same layout as in a data directory.</summary>
     public string Location => Path.Combine(_root, Name);
 
-    public void Dispose() => DeleteUnlessCommitted(_root);
+    /// <summary>Removes the former store, or an unfinished new one. The next replacement removes what this leaves.</summary>
+    public void Dispose()
+    {
+        if (!IsCommitted(_root))
+        {
+            ObsoleteFolder.Delete(Location);
+        }
+    }
 
     internal void Commit()
     {

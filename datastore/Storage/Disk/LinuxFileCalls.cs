@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.IO.Pipes;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
@@ -12,6 +13,7 @@ internal sealed partial class LinuxFileCalls : IFileCalls
     private const int NotSupported = 95;
     private const int WouldBlock = 11;
     private const int Interrupted = 4;
+    private const int NotImplemented = 38;
 
     // O_RDONLY | O_DIRECTORY | O_CLOEXEC. The value of O_DIRECTORY depends on the architecture.
     private const int ReadOnlyDirectory = 0x10000 | 0x80000;
@@ -20,6 +22,15 @@ internal sealed partial class LinuxFileCalls : IFileCalls
     private const uint OwnerOnly = 0b110_000_000;
     private const int LockExclusive = 2;
     private const int LockNonBlocking = 4;
+    private const uint WaitBeforeAndWrite = 1 | 2; // flags of sync_file_range
+
+    /// <summary>Whether sync_file_range can wait for earlier writes without waiting for its own. gVisor cannot.</summary>
+    public static bool CanWaitForEarlierWrites()
+    {
+        // Any open file will do. Linux rejects this one, but with another error.
+        using var pipe = new AnonymousPipeServerStream();
+        return SyncFileRange(pipe.SafePipeHandle, 0, 0, WaitBeforeAndWrite) == 0 || Marshal.GetLastPInvokeError() != NotImplemented;
+    }
 
     /// <summary>
     /// Makes the contents of a file durable (fdatasync). <see cref="FileStream.Flush(bool)"/> also syncs the modification time, which
@@ -113,6 +124,9 @@ internal sealed partial class LinuxFileCalls : IFileCalls
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int FSync(SafeFileHandle file);
+
+    [LibraryImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
+    private static partial int SyncFileRange(SafeHandle file, long offset, long length, uint flags);
 
     [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
     private static partial int FAllocate(SafeFileHandle file, int mode, long offset, long length);

@@ -74,18 +74,8 @@ internal sealed class Checkpoint
         }
     }
 
-    /// <summary>Removes the directory, as far as possible.</summary>
-    public void Delete()
-    {
-        try
-        {
-            Directory.Delete(Path, recursive: true);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            // The member can continue, because its next start removes the remaining files.
-        }
-    }
+    /// <summary>Removes the directory, now or later.</summary>
+    public void Delete() => ObsoleteFolder.Delete(Path);
 
     private void Link()
     {

@@ -104,7 +104,7 @@ internal sealed class Generation
         Database.Dispose();
         if (_isObsolete)
         {
-            Directory.Delete(Path, recursive: true);
+            ObsoleteFolder.Delete(Path);
         }
     }
 

@@ -29,7 +29,8 @@ internal sealed class RocksSettings : IDisposable
         "info_log_level=WARN_LEVEL;keep_log_file_num=2;max_log_file_size=1M;stats_dump_period_sec=0",
         // Syncs of the Raft log queue behind the data of flushes and merges, so only a little of that may be in flight.
         // Throttling RocksDB's threads instead lengthens the write pauses, and direct I/O gains at most 4%.
-        "bytes_per_sync=256K;strict_bytes_per_sync=true",
+        "bytes_per_sync=256K",
+        $"strict_bytes_per_sync={(OperatingSystem.IsLinux() && Disk.LinuxFileCalls.CanWaitForEarlierWrites() ? "true" : "false")}",
         // Otherwise, the thread that closes the last iterator on obsolete files deletes them. That thread can be the event loop.
         "avoid_unnecessary_blocking_io=true",
         $"max_write_buffer_number={RocksDatabase.WriteBuffersMax}",

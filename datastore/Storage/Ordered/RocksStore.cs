@@ -159,9 +159,18 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
                 DataDirectoryProblem.Corrupt, $"'{disk.Describe(CurrentName)}' refers to '{name}', which does not exist.");
         }
 
-        foreach (var stale in names.Where(other => ParseGenerationNumber(other) is not null && (isNew || other != name)))
+        var stale = names.Where(other => ParseGenerationNumber(other) is not null && (isNew || other != name));
+        foreach (var other in stale.Concat(names.Where(ObsoleteFolder.IsLeftOver)))
         {
-            Directory.Delete(Path.Combine(path, stale), recursive: true);
+            // A new store must not open the remains of an earlier attempt.
+            if (other == name)
+            {
+                Directory.Delete(Path.Combine(path, other), recursive: true);
+            }
+            else
+            {
+                ObsoleteFolder.Delete(Path.Combine(path, other));
+            }
         }
 
         var settings = new RocksSettings(options);
@@ -487,7 +496,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
             }
             catch
             {
-                Directory.Delete(path, recursive: true);
+                ObsoleteFolder.Delete(path);
                 throw;
             }
         }

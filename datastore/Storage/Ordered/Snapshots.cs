@@ -148,9 +148,9 @@ internal sealed class StagedSnapshot : IReceivedSnapshot
         _generation = null;
         _file?.Dispose();
         _file = null;
-        if (_path is not null && Directory.Exists(_path))
+        if (_path is not null)
         {
-            Directory.Delete(_path, recursive: true);
+            ObsoleteFolder.Delete(_path);
         }
 
         _path = null;

@@ -3,6 +3,7 @@
 using System.Globalization;
 using Raft.KeyValue.Ports;
 using Raft.Node.Ports;
+using Raft.Processes;
 using Raft.Storage.Ordered;
 
 namespace Raft.Storage.Tests;
@@ -61,6 +62,37 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
         using var again = Open("target");
         Assert.Equal(5001, Keys(again).Count);
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Sub("staging")));
+    }
+
+    [Fact]
+    public async Task A_replaced_store_that_cannot_be_deleted_yet_is_deleted_later()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a file system needs root");
+        using var source = Open("source");
+        Write(source, batch => batch.Put(B("a"), B("1")));
+        using var snapshot = source.TakeSnapshot();
+        using var target = Open("target");
+        var busy = Directory.CreateDirectory(Path.Combine(Generations("target").Single(), "busy"));
+        await RunShellAsync($"mount -t tmpfs tmpfs '{busy}'");
+        try
+        {
+            await InstallAsync(snapshot, target);
+
+            Assert.Equal(B("1"), target.Get(B("a")));
+            Assert.Equal(2, Generations("target").Length);
+        }
+        finally
+        {
+            await RunShellAsync($"umount '{_folder.Sub("target")}'/*/busy");
+        }
+
+        await Until.TrueAsync("the space has returned", () => Generations("target").Length == 1);
+
+        static async Task RunShellAsync(string command)
+        {
+            await using var shell = ChildProcess.Start("sh", ["-c", command]);
+            Assert.True(await shell.WaitForExitAsync() == 0, shell.Output);
+        }
     }
 
     [Fact]
