@@ -4,6 +4,7 @@ using System.Collections;
 using System.Runtime.InteropServices;
 using Raft.Agent.Commands;
 using Raft.AgentApi;
+using Raft.Client.Connections;
 
 namespace Raft.Agent;
 
@@ -17,6 +18,7 @@ internal static class Program
             return 0;
         }
 
+        HomeDirectory.ProvideIfMissing();
         using var stopping = new CancellationTokenSource();
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);

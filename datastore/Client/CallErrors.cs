@@ -77,7 +77,8 @@ public static class CallErrors
             "the lookup of its host name has failed",
         HttpIOException or ObjectDisposedException or SocketException { SocketErrorCode: SocketError.ConnectionReset } =>
             "the member has closed the connection",
-        OperationCanceledException or TimeoutException => "the member has not responded in time",
+        OperationCanceledException or TimeoutException or SocketException { SocketErrorCode: SocketError.TimedOut } =>
+            "the member has not responded in time",
         var cause => cause?.Message.TrimEnd('.'),
     };
 

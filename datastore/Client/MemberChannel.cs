@@ -2,6 +2,7 @@
 
 using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Client.Connections;
@@ -20,6 +21,7 @@ public sealed record MemberChannel(Uri Url)
 
     public PasswordLogin? Login { get; init; }
 
+    /// <summary>The time for TCP and TLS. It starts once the host's name has been looked up.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Null means no limit. The default exceeds the highest value of <c>--max-request-bytes</c>.</summary>
@@ -64,7 +66,6 @@ public sealed record MemberChannel(Uri Url)
     private SocketsHttpHandler CreateHandler() => new()
     {
         ConnectCallback = (_, token) => ConnectAsync(token),
-        ConnectTimeout = ConnectTimeout,
         // An operator can have 1,000 clusters, each of which it queries only every few minutes.
         PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
         // Snapshots and hashes have no deadline, or a distant one, so only pings detect a failed machine.
@@ -78,7 +79,22 @@ public sealed record MemberChannel(Uri Url)
 
     private async ValueTask<Stream> ConnectAsync(CancellationToken cancellation)
     {
-        var stream = await HostDialer.ConnectAsync(Address ?? Url.IdnHost, Url.Port, cancellation);
+        var addresses = await HostLookup.System.ResolveAsync(Address ?? Url.IdnHost, cancellation);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(ConnectTimeout);
+        try
+        {
+            return await ConnectAsync(addresses, timeout.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new SocketException((int)SocketError.TimedOut, $"no connection within {ConnectTimeout.TotalSeconds} s");
+        }
+    }
+
+    private async ValueTask<Stream> ConnectAsync(IPAddress[] addresses, CancellationToken cancellation)
+    {
+        var stream = new NetworkStream(await HostDialer.ConnectAsync(addresses, Url.Port, cancellation), ownsSocket: true);
         if (Url.Scheme == Uri.UriSchemeHttp)
             return stream;
 

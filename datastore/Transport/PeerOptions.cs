@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net.Security;
+using Raft.Client.Connections;
 using Raft.Consensus;
 
 namespace Raft.Transport;
@@ -35,6 +36,14 @@ public sealed record PeerOptions
     /// </summary>
     public Func<SslClientAuthenticationOptions> ClientTls { get; init; } = static () => new();
 
+    /// <summary>
+    /// Returns a number that changes with this member's certificates. If it is set, open connections are replaced after either side has
+    /// got a new certificate, so that the old one can be revoked.
+    /// </summary>
+    public Func<int>? GetCertificateVersion { get; init; }
+
+    public HostLookup Lookup { get; init; } = HostLookup.System;
+
     /// <summary>Maximum number of queued messages for one member. Further messages are dropped.</summary>
     public int QueuedMessagesMax { get; init; } = 4096;
 
@@ -59,7 +68,7 @@ public sealed record PeerOptions
     /// <summary>Size of a snapshot chunk in bytes. The sender and the receiver hold a few chunks in memory.</summary>
     public int SnapshotChunkBytes { get; init; } = 256 * 1024;
 
-    /// <summary>Maximum time to establish a connection. The handshake timeout is twice this value.</summary>
+    /// <summary>Maximum time to establish a connection, after the lookup. The handshake timeout is twice this value.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>

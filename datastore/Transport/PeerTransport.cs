@@ -8,6 +8,7 @@ using Raft.Consensus;
 using Raft.Node;
 using Raft.Node.Ports;
 using Raft.Protocol.V1;
+using Raft.Transport.Connections;
 using Raft.Transport.Messages;
 using Raft.Transport.Requests;
 using Raft.Transport.Snapshots;
@@ -75,13 +76,13 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
 
     public void SendSnapshot(Message message, IStateSnapshot snapshot, Action<bool> completed)
     {
-        var urls = _peers.TryGetValue(message.To, out var peer) ? peer.Messages.GetUrls() : [];
+        var routes = _peers.TryGetValue(message.To, out var peer) ? peer.Messages.GetRoutes() : [];
         TrackBackgroundTask(Task.Run(async () =>
         {
             var isStored = false;
             try
             {
-                isStored = await _snapshots.SendAsync(message, snapshot, urls, _stop.Token).ConfigureAwait(false);
+                isStored = await _snapshots.SendAsync(message, snapshot, routes, _stop.Token).ConfigureAwait(false);
             }
             finally
             {
@@ -126,7 +127,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
         }
 
         // Hashing can take minutes. Use a dedicated connection, so that closing it cancels the request.
-        using var link = new RequestLink(member, peer.Messages.GetUrls, _options);
+        using var link = new RequestLink(member, peer.Messages.GetRoutes, _options);
         try
         {
             var response = await link.SendAsync(new() { StateHash = request }).WaitAsync(timeout, cancellation).ConfigureAwait(false);
@@ -166,6 +167,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
         {
             peer.Messages.SkipBackoff();
             peer.Appends.SkipBackoff();
+            peer.Renewal.NotifyConnected();
         }
     }
 
@@ -209,14 +211,22 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
                 if (id != _options.Self && !peers.ContainsKey(id) && !_stop.IsCancellationRequested)
                 {
                     TransportMetrics.AddPeer(id);
-                    var messages = new MessageLink(id, "messages", urls, _options, _inbox, _logger);
-                    var appends = new MessageLink(id, "appends", urls, _options, _inbox, _logger);
-                    peers[id] = new(urls, messages, appends, new(id, messages.GetUrls, _options), new(id, messages.GetUrls, _options));
+                    peers[id] = CreatePeer(id, urls);
                 }
             }
 
             _peers = peers.ToImmutable();
         }
+    }
+
+    private Peer CreatePeer(MemberId id, IReadOnlyList<string> urls)
+    {
+        var messages = new MessageLink(id, "messages", urls, _options, _inbox, _logger);
+        var appends = new MessageLink(id, "appends", urls, _options, _inbox, _logger);
+        var writes = new RequestLink(id, messages.GetRoutes, _options);
+        var reads = new RequestLink(id, messages.GetRoutes, _options);
+        var renewal = new ConnectionRenewal(id, messages.GetRoutes, [messages, appends, writes, reads], _options, _logger);
+        return new(urls, messages, appends, writes, reads, renewal);
     }
 
     private async Task RemoveAsync(MemberId id, Peer peer)
@@ -239,7 +249,9 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    private sealed record Peer(IReadOnlyList<string> Urls, MessageLink Messages, MessageLink Appends, RequestLink Writes, RequestLink Reads)
+    private sealed record Peer(
+        IReadOnlyList<string> Urls, MessageLink Messages, MessageLink Appends, RequestLink Writes, RequestLink Reads,
+        ConnectionRenewal Renewal)
         : IAsyncDisposable
     {
         public Peer WithUrls(IReadOnlyList<string> urls)
@@ -253,6 +265,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
         {
             Writes.Dispose();
             Reads.Dispose();
+            await Renewal.DisposeAsync().ConfigureAwait(false);
             await Task.WhenAll(Messages.DisposeAsync().AsTask(), Appends.DisposeAsync().AsTask()).ConfigureAwait(false);
         }
     }

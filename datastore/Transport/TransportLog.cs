@@ -31,4 +31,15 @@ internal static partial class TransportLog
 
     [LoggerMessage(3008, LogLevel.Warning, "Rejected a connection from {Address}: {Reason}")]
     public static partial void RejectedConnection(ILogger logger, string address, string reason);
+
+    [LoggerMessage(3009, LogLevel.Warning, "The lookup of the name in {Url} took {Seconds:0.0} s; check the name servers of this machine")]
+    public static partial void SlowLookup(ILogger logger, string url, double seconds);
+
+    [LoggerMessage(
+        3010, LogLevel.Warning,
+        "Cannot connect to peer {Peer} with the current certificates; keeping the open connections, so do not revoke theirs: {Error}")]
+    public static partial void NotRenewed(ILogger logger, MemberId peer, string error);
+
+    [LoggerMessage(3011, LogLevel.Information, "Replaced the connections to peer {Peer}, because a certificate has changed")]
+    public static partial void Renewed(ILogger logger, MemberId peer);
 }

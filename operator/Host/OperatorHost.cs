@@ -74,7 +74,10 @@ internal static class OperatorHost
         var configuration = KubernetesClientConfiguration.BuildDefaultConfig();
         configuration.FirstMessageHandlerSetup = handler =>
         {
-            handler.ConnectTimeout = TimeSpan.FromSeconds(5);
+            // This time includes the lookup of a name, which takes 5 s for each silent name server.
+            var hasName = Uri.TryCreate(configuration.Host, UriKind.Absolute, out var url) && url.HostNameType == UriHostNameType.Dns;
+            handler.ConnectTimeout = TimeSpan.FromSeconds(hasName ? 15 : 5);
+            handler.ConnectCallback = Client.Connections.HostDialer.ConnectAsync;
             handler.KeepAlivePingDelay = TimeSpan.FromSeconds(15);
             handler.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
         };

@@ -17,9 +17,7 @@ public static class HostDialer
     /// <exception cref="SocketException">The name is unknown, or all addresses have failed.</exception>
     public static async ValueTask<Stream> ConnectAsync(string host, int port, CancellationToken cancellation)
     {
-        var addresses = IPAddress.TryParse(host, out var address)
-            ? [address]
-            : await Dns.GetHostAddressesAsync(host, cancellation).WaitAsync(cancellation).ConfigureAwait(false);
+        var addresses = await HostLookup.System.ResolveAsync(host, cancellation).ConfigureAwait(false);
         return new NetworkStream(await ConnectAsync(addresses, port, cancellation).ConfigureAwait(false), ownsSocket: true);
     }
 

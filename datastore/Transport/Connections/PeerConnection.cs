@@ -59,6 +59,9 @@ internal sealed class PeerConnection : IDisposable
     /// <summary>Called whenever data has arrived that does not complete a frame.</summary>
     public Action? Receiving { get; set; }
 
+    /// <summary>Null for an incoming connection.</summary>
+    public DialResult? Dialed { get; set; }
+
     /// <summary>Creates a connection over a stream.</summary>
     public static PeerConnection Over(Stream stream, PeerOptions options)
     {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Diagnostics;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Google.Protobuf;
@@ -20,7 +22,8 @@ internal static class PeerDialer
     /// <exception cref="InvalidDataException">
     /// A different member or service accepted the connection, or the peer has lost its data.
     /// </exception>
-    public static async Task<PeerConnection> OpenAsync(string url, MemberId expected, PeerOptions options, CancellationToken cancellation)
+    public static async Task<PeerConnection> OpenAsync(
+        PeerRoute route, MemberId expected, PeerOptions options, CancellationToken cancellation)
     {
         var hello = new PeerFrame
         {
@@ -30,7 +33,7 @@ internal static class PeerDialer
             DirectoryId = options.DirectoryId,
             Versions = PeerVersions.Own(options),
         };
-        var (connection, reply) = await SendHelloAsync(url, hello, Handshake.FrameBytesMax, options, cancellation).ConfigureAwait(false);
+        var (connection, reply) = await SendHelloAsync(route, hello, Handshake.FrameBytesMax, options, cancellation).ConfigureAwait(false);
         try
         {
             Handshake.CheckReply(reply, expected, options);
@@ -49,12 +52,26 @@ internal static class PeerDialer
     public static async Task<ClusterMembers> DiscoverAsync(string url, PeerOptions options, CancellationToken cancellation)
     {
         var request = new PeerFrame { Discovery = new() };
-        var (connection, reply) = await SendHelloAsync(url, request, DiscoveryBytesMax, options, cancellation).ConfigureAwait(false);
+        var (connection, reply) = await SendHelloAsync(new(url), request, DiscoveryBytesMax, options, cancellation).ConfigureAwait(false);
         using (connection)
         {
             PeerVersions.Check(reply, options);
             Handshake.ThrowIfRejected(reply, MemberId.None, options);
             return reply?.Members ?? throw new InvalidDataException("the peer did not identify itself");
+        }
+    }
+
+    /// <summary>
+    /// Returns the <see cref="DialResult.Certificates"/> that a new connection would have, if both sides accept them. Unlike after
+    /// <see cref="OpenAsync"/>, the peer does not take this for a sign to probe in turn.
+    /// </summary>
+    public static async Task<string> ProbeCertificatesAsync(PeerRoute route, PeerOptions options, CancellationToken cancellation)
+    {
+        var request = new PeerFrame { Discovery = new() };
+        var (connection, reply) = await SendHelloAsync(route, request, DiscoveryBytesMax, options, cancellation).ConfigureAwait(false);
+        using (connection)
+        {
+            return reply is null ? throw new IOException("the peer has closed the connection") : connection.Dialed!.Certificates;
         }
     }
 
@@ -65,10 +82,9 @@ internal static class PeerDialer
 
     /// <summary>Connects, and exchanges the first frame in each direction.</summary>
     private static async Task<(PeerConnection Connection, PeerReply? Reply)> SendHelloAsync(
-        string url, PeerFrame hello, int replyBytesMax, PeerOptions options, CancellationToken cancellation)
+        PeerRoute route, PeerFrame hello, int replyBytesMax, PeerOptions options, CancellationToken cancellation)
     {
-        var stream = await ConnectAsync(new Uri(url), options, cancellation).ConfigureAwait(false);
-        var connection = PeerConnection.Over(stream, options);
+        var connection = await ConnectAsync(route, options, cancellation).ConfigureAwait(false);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(options.ConnectTimeout * 2);
         try
@@ -95,14 +111,24 @@ internal static class PeerDialer
         }
     }
 
-    private static async Task<Stream> ConnectAsync(Uri url, PeerOptions options, CancellationToken cancellation)
+    /// <summary>The timeout starts after the lookup. Otherwise, one silent name server would prevent every connection.</summary>
+    private static async Task<PeerConnection> ConnectAsync(PeerRoute route, PeerOptions options, CancellationToken cancellation)
     {
+        var url = new Uri(route.Url);
+        var started = Stopwatch.GetTimestamp();
+        var addresses = route.Address is { } known
+            ? [known]
+            : await options.Lookup.ResolveAsync(url.IdnHost, cancellation).ConfigureAwait(false);
+        var lookupTime = Stopwatch.GetElapsedTime(started);
+
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(options.ConnectTimeout);
         Stream? stream = null;
         try
         {
-            stream = await HostDialer.ConnectAsync(url.IdnHost, url.Port, timeout.Token).ConfigureAwait(false);
+            var socket = await HostDialer.ConnectAsync(addresses, url.Port, timeout.Token).ConfigureAwait(false);
+            stream = new NetworkStream(socket, ownsSocket: true);
+            var dialed = new DialResult(((IPEndPoint)socket.RemoteEndPoint!).Address, lookupTime, Certificates: "");
             if (url.Scheme == Uri.UriSchemeHttps)
             {
                 var tls = options.ClientTls();
@@ -111,9 +137,13 @@ internal static class PeerDialer
                 var secured = new SslStream(stream);
                 stream = secured;
                 await secured.AuthenticateAsClientAsync(tls, timeout.Token).ConfigureAwait(false);
+                var own = tls.ClientCertificateContext?.TargetCertificate;
+                dialed = dialed with { Certificates = $"{own?.GetCertHashString()} {secured.RemoteCertificate?.GetCertHashString()}" };
             }
 
-            return stream;
+            var connection = PeerConnection.Over(stream, options);
+            connection.Dialed = dialed;
+            return connection;
         }
         catch (Exception error)
         {

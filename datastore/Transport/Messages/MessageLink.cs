@@ -2,6 +2,7 @@
 
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
+using Raft.Client.Connections;
 using Raft.Consensus;
 using Raft.Metrics;
 using Raft.Protocol.V1;
@@ -16,7 +17,7 @@ namespace Raft.Transport.Messages;
 /// There are two links per peer: one for large append requests, and one for all other messages, so that heartbeats and votes are not queued
 /// behind entries.
 /// </remarks>
-internal sealed class MessageLink : IAsyncDisposable
+internal sealed class MessageLink : IRenewableLink, IAsyncDisposable
 {
     private const int FrameMessagesMax = 256;
 
@@ -31,7 +32,11 @@ internal sealed class MessageLink : IAsyncDisposable
     private readonly Gauge _connections;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _loop;
-    private volatile string? _connectedUrl;
+    private volatile OpenConnection? _open;
+
+    /// <summary>An accepted connection that will replace the open one.</summary>
+    private OpenConnection? _replacement;
+
     private string[] _urls;
     private string? _lastError;
     private int _refusedConnections;
@@ -53,15 +58,33 @@ internal sealed class MessageLink : IAsyncDisposable
     }
 
     /// <summary>Whether the connection is established.</summary>
-    public bool IsConnected => _connectedUrl is not null;
+    public bool IsConnected => _open is not null;
 
-    /// <summary>Returns the URLs to try for other connections to the peer, starting with the URL of the established connection.</summary>
+    public string? Certificates => _open?.Connection.Dialed!.Certificates;
+
+    /// <summary>Returns the routes to try for other connections to the peer, starting with that of the established connection.</summary>
     /// <remarks>
     /// The connection stays open if a peer URL is changed to a wrong one. A leader then keeps its leadership, so its followers must still
-    /// be able to forward requests to it.
+    /// be able to forward requests to it. The route has an address, so that a new leader gets requests even while no name server answers.
     /// </remarks>
-    public IReadOnlyList<string> GetUrls() =>
-        _connectedUrl is { } connected ? [.. Volatile.Read(ref _urls).Prepend(connected).Distinct()] : Volatile.Read(ref _urls);
+    public IReadOnlyList<PeerRoute> GetRoutes()
+    {
+        var configured = Volatile.Read(ref _urls).Select(static url => new PeerRoute(url));
+        return _open is { } open ? [open.Route, .. configured.Where(route => route.Url != open.Url)] : [.. configured];
+    }
+
+    /// <remarks>Messages that are in flight on the old connection can be lost, which Raft tolerates.</remarks>
+    public async Task RenewAsync(CancellationToken cancellation)
+    {
+        if (_open is not { } old)
+        {
+            return;
+        }
+
+        var connection = await PeerDialer.OpenAsync(old.Route, _peer, _options, cancellation).ConfigureAwait(false);
+        Interlocked.Exchange(ref _replacement, new(old.Url, connection))?.Connection.Dispose();
+        _open?.Connection.Abort();
+    }
 
     /// <summary>Sets the peer URLs to use for subsequent connection attempts.</summary>
     public void ChangeUrls(IReadOnlyList<string> urls)
@@ -101,6 +124,7 @@ internal sealed class MessageLink : IAsyncDisposable
     {
         await _stop.CancelAsync().ConfigureAwait(false);
         await _loop.ConfigureAwait(false);
+        _replacement?.Connection.Dispose();
         _stop.Dispose();
         _backoff.Dispose();
     }
@@ -116,6 +140,11 @@ internal sealed class MessageLink : IAsyncDisposable
             if (_stop.IsCancellationRequested)
             {
                 return;
+            }
+
+            if (Volatile.Read(ref _replacement) is not null)
+            {
+                continue;
             }
 
             // Drop the queued messages, which would be stale by the time the link reconnects. Raft resends them if necessary.
@@ -148,9 +177,12 @@ internal sealed class MessageLink : IAsyncDisposable
     {
         try
         {
-            using var connection = await PeerDialer.OpenAsync(url, _peer, _options, _stop.Token).ConfigureAwait(false);
+            var replacement = Interlocked.Exchange(ref _replacement, null);
+            url = replacement?.Url ?? url;
+            using var connection = replacement?.Connection
+                ?? await PeerDialer.OpenAsync(new(url), _peer, _options, _stop.Token).ConfigureAwait(false);
             using var aborting = _stop.Token.UnsafeRegister(static connection => ((PeerConnection)connection!).Abort(), connection);
-            SetConnected(url);
+            SetConnected(new(url, connection));
             var connectedAt = Stopwatch.GetTimestamp();
             try
             {
@@ -224,18 +256,27 @@ internal sealed class MessageLink : IAsyncDisposable
         }
     }
 
-    private void SetConnected(string url)
+    private void SetConnected(OpenConnection open)
     {
         Volatile.Write(ref _heartbeatTimestamp, 0); // exclude the time spent disconnected from the round-trip time
-        _connectedUrl = url;
+        _open = open;
         _lastError = null;
         _connections.Add(1);
-        TransportLog.Connected(_logger, _peer, _purpose, url);
+        TransportLog.Connected(_logger, _peer, _purpose, open.Url);
+        if (open.Connection.Dialed!.LookupTime is var lookup && lookup >= HostLookup.SlowTime)
+        {
+            TransportLog.SlowLookup(_logger, open.Url, lookup.TotalSeconds);
+        }
     }
 
     private void SetDisconnected()
     {
-        _connectedUrl = null;
+        _open = null;
         _connections.Add(-1);
+    }
+
+    private sealed record OpenConnection(string Url, PeerConnection Connection)
+    {
+        public PeerRoute Route => new(Url, Connection.Dialed!.Address);
     }
 }

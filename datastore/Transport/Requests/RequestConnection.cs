@@ -28,15 +28,20 @@ internal sealed class RequestConnection
     private string _url = "";
     private ulong _lastId;
     private ulong _lastSentId;
+    private volatile bool _isRetired;
+    private volatile string? _certificates;
 
-    public RequestConnection(MemberId peer, IReadOnlyList<string> urls, PeerOptions options, CancellationToken stop)
+    public RequestConnection(MemberId peer, IReadOnlyList<PeerRoute> routes, PeerOptions options, CancellationToken stop)
     {
         _options = options;
-        _ = Task.Run(() => RunAsync(peer, urls, stop), CancellationToken.None);
+        _ = Task.Run(() => RunAsync(peer, routes, stop), CancellationToken.None);
     }
 
     /// <summary>Whether the connection has closed and no longer accepts requests.</summary>
     public bool HasEnded { get; private set; }
+
+    /// <inheritdoc cref="IRenewableLink.Certificates"/>
+    public string? Certificates => HasEnded ? null : _certificates;
 
     /// <summary>Queues a request and sets its ID. Returns null if the connection has closed.</summary>
     public Task<PeerResponse>? TrySend(PeerRequest request)
@@ -80,12 +85,20 @@ internal sealed class RequestConnection
         return reply.Task;
     }
 
-    private async Task RunAsync(MemberId peer, IReadOnlyList<string> urls, CancellationToken stop)
+    /// <summary>Closes the connection once all its requests have their responses.</summary>
+    public void Retire()
+    {
+        _isRetired = true;
+        _ = PingAsync(); // an idle connection needs a reply to notice
+    }
+
+    private async Task RunAsync(MemberId peer, IReadOnlyList<PeerRoute> routes, CancellationToken stop)
     {
         Exception? error = null;
         try
         {
-            using var connection = await OpenAsync(peer, urls, stop).ConfigureAwait(false);
+            using var connection = await OpenAsync(peer, routes, stop).ConfigureAwait(false);
+            _certificates = connection.Dialed!.Certificates;
             using var aborting = stop.UnsafeRegister(static connection => ((PeerConnection)connection!).Abort(), connection);
             await connection.RunAsync(
                 stopped => SendAsync(connection, stopped), () => ReceiveAsync(connection, peer)).ConfigureAwait(false);
@@ -99,16 +112,16 @@ internal sealed class RequestConnection
     }
 
     /// <summary>Tries the URLs in order and returns the first successful connection. If all attempts fail, throws the last error.</summary>
-    private async Task<PeerConnection> OpenAsync(MemberId peer, IReadOnlyList<string> urls, CancellationToken stop)
+    private async Task<PeerConnection> OpenAsync(MemberId peer, IReadOnlyList<PeerRoute> routes, CancellationToken stop)
     {
         for (var i = 0; ; i++)
         {
-            _url = urls[i];
+            _url = routes[i].Url;
             try
             {
-                return await PeerDialer.OpenAsync(_url, peer, _options, stop).ConfigureAwait(false);
+                return await PeerDialer.OpenAsync(routes[i], peer, _options, stop).ConfigureAwait(false);
             }
-            catch (Exception) when (i + 1 < urls.Count && !stop.IsCancellationRequested)
+            catch (Exception) when (i + 1 < routes.Count && !stop.IsCancellationRequested)
             {
                 // No request has been sent yet, so it is safe to try the next URL.
             }
@@ -154,6 +167,19 @@ internal sealed class RequestConnection
 
             Handshake.ThrowIfRejected(reply, peer, _options);
             Interlocked.Exchange(ref _nextReply, null)?.SetResult(true);
+            if (_isRetired && TryEndIdle())
+            {
+                return;
+            }
+        }
+    }
+
+    private bool TryEndIdle()
+    {
+        lock (_pending)
+        {
+            HasEnded = _pending.Count == 0;
+            return HasEnded;
         }
     }
 

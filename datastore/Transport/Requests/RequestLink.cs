@@ -4,17 +4,21 @@ using Raft.Consensus;
 using Raft.Node;
 using Raft.Node.Ports;
 using Raft.Protocol.V1;
+using Raft.Transport.Connections;
 
 namespace Raft.Transport.Requests;
 
 /// <summary>Sends requests to one peer. Connects on the first request, and reconnects on demand after a connection failure.</summary>
-/// <param name="getUrls">Returns the URLs to try for a new connection, in order.</param>
-internal sealed class RequestLink(MemberId peer, Func<IReadOnlyList<string>> getUrls, PeerOptions options) : IDisposable
+/// <param name="getRoutes">Returns the routes to try for a new connection, in order.</param>
+internal sealed class RequestLink(MemberId peer, Func<IReadOnlyList<PeerRoute>> getRoutes, PeerOptions options)
+    : IRenewableLink, IDisposable
 {
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
     private RequestConnection? _connection;
     private bool _isDisposed;
+
+    public string? Certificates => Volatile.Read(ref _connection)?.Certificates;
 
     /// <summary>Sends a request and returns the response.</summary>
     /// <exception cref="ForwardingException">
@@ -49,6 +53,25 @@ internal sealed class RequestLink(MemberId peer, Func<IReadOnlyList<string>> get
         return response.Exception?.InnerException is not ForwardingException;
     }
 
+    /// <remarks>The old connection still delivers the responses to its requests.</remarks>
+    public async Task RenewAsync(CancellationToken cancellation)
+    {
+        var next = new RequestConnection(peer, getRoutes(), options, _stop.Token);
+        if (!await next.PingAsync().WaitAsync(cancellation).ConfigureAwait(false))
+        {
+            throw new IOException("the peer has not accepted a new connection for requests");
+        }
+
+        RequestConnection? old;
+        lock (_gate)
+        {
+            old = _connection;
+            _connection = next;
+        }
+
+        old?.Retire();
+    }
+
     /// <summary>Closes the connection. In-flight requests fail with an ambiguous error, because the peer may have executed them.</summary>
     public void Dispose()
     {
@@ -73,7 +96,7 @@ internal sealed class RequestLink(MemberId peer, Func<IReadOnlyList<string>> get
 
             if (_connection is null or { HasEnded: true })
             {
-                _connection = new RequestConnection(peer, getUrls(), options, _stop.Token);
+                _connection = new RequestConnection(peer, getRoutes(), options, _stop.Token);
             }
 
             return _connection;

@@ -31,12 +31,12 @@ internal sealed class OutgoingSnapshots(PeerOptions options, ILogger logger)
     /// <summary>Sends the snapshot to the first URL that accepts it. Does not throw exceptions.</summary>
     /// <returns>Whether the receiver has stored the snapshot.</returns>
     public async Task<bool> SendAsync(
-        Message message, IStateSnapshot snapshot, IReadOnlyList<string> urls, CancellationToken cancellation)
+        Message message, IStateSnapshot snapshot, IReadOnlyList<PeerRoute> routes, CancellationToken cancellation)
     {
         _unsent[snapshot] = (message.To, SizeOf(snapshot));
         try
         {
-            return await VerifyAndSendAsync(message, snapshot, urls, cancellation).ConfigureAwait(false);
+            return await VerifyAndSendAsync(message, snapshot, routes, cancellation).ConfigureAwait(false);
         }
         finally
         {
@@ -47,29 +47,29 @@ internal sealed class OutgoingSnapshots(PeerOptions options, ILogger logger)
     private static long SizeOf(IStateSnapshot snapshot) => snapshot.Files.Sum(static file => file.LengthBytes);
 
     private async Task<bool> VerifyAndSendAsync(
-        Message message, IStateSnapshot snapshot, IReadOnlyList<string> urls, CancellationToken cancellation)
+        Message message, IStateSnapshot snapshot, IReadOnlyList<PeerRoute> routes, CancellationToken cancellation)
     {
         var error = "the member has no peer URL";
         var verifying = snapshot.VerifyAsync();
         await verifying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (verifying.Exception is { } damage)
         {
-            (urls, error) = ([], damage.InnerException!.Message);
+            (routes, error) = ([], damage.InnerException!.Message);
         }
 
-        foreach (var url in urls)
+        foreach (var route in routes)
         {
             var started = Stopwatch.GetTimestamp();
             try
             {
-                var bytes = await SendAsync(message, snapshot, url, cancellation).ConfigureAwait(false);
+                var bytes = await SendAsync(message, snapshot, route, cancellation).ConfigureAwait(false);
                 TransportMetrics.SnapshotsSent.With(message.To).Add(1);
                 TransportLog.SnapshotSent(logger, message.To, bytes, Stopwatch.GetElapsedTime(started).TotalSeconds);
                 return true;
             }
             catch (Exception failure)
             {
-                error = $"{url}: {failure.Message}";
+                error = $"{route.Url}: {failure.Message}";
             }
         }
 
@@ -78,9 +78,9 @@ internal sealed class OutgoingSnapshots(PeerOptions options, ILogger logger)
         return false;
     }
 
-    private async Task<long> SendAsync(Message message, IStateSnapshot snapshot, string url, CancellationToken cancellation)
+    private async Task<long> SendAsync(Message message, IStateSnapshot snapshot, PeerRoute route, CancellationToken cancellation)
     {
-        using var connection = await PeerDialer.OpenAsync(url, message.To, options, cancellation).ConfigureAwait(false);
+        using var connection = await PeerDialer.OpenAsync(route, message.To, options, cancellation).ConfigureAwait(false);
         using var progress = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var aborting = progress.Token.UnsafeRegister(static connection => ((PeerConnection)connection!).Abort(), connection);
         long bytes = 0;
