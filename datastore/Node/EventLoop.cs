@@ -402,6 +402,7 @@ internal sealed class EventLoop
             ProposalsFailed = _proposalQueue.Failed,
             RequestsExpired = _intake.Expired,
             Reads = Reads.Count,
+            SlowReadIndexes = Reads.SlowBatches,
             Leases = _leaseExpiry.Counters,
             Compactions = _logCompactor.Compactions,
             SnapshotsSent = Snapshots.Sent,

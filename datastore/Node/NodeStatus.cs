@@ -46,6 +46,9 @@ public readonly record struct NodeCounters
 
     public long Reads { get; init; }
 
+    /// <summary>Batches of reads that have waited half a second for their read index.</summary>
+    public long SlowReadIndexes { get; init; }
+
     public LeaseCounters Leases { get; init; }
 
     public long Compactions { get; init; }

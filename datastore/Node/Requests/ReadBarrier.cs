@@ -13,6 +13,9 @@ namespace Raft.Node.Requests;
 /// </summary>
 internal sealed class ReadBarrier
 {
+    /// <summary>The time after which etcd repeats the request for a read index.</summary>
+    private const int SlowMs = 500;
+
     private readonly NodeOptions _options;
     private readonly ConsensusModule _consensus;
     private readonly IForwarder _forwarder;
@@ -45,6 +48,9 @@ internal sealed class ReadBarrier
     /// <summary>The number of reads since startup.</summary>
     public long Count { get; private set; }
 
+    /// <inheritdoc cref="NodeCounters.SlowReadIndexes"/>
+    public long SlowBatches { get; private set; }
+
     /// <summary>Requests a read index and waits until it is applied. Runs on the caller's thread.</summary>
     /// <param name="isFromPeer">
     /// Whether the request came from a follower. Such a request is rejected unless this member is the leader, and does not wait for the
@@ -76,8 +82,9 @@ internal sealed class ReadBarrier
     public void Tick()
     {
         _isBackingOff = false;
-        var waiting = _rounds.Values.Concat(_awaitingApply.UnorderedItems.Select(static item => item.Element.Reads))
-            .Concat([_pending, _request?.Reads ?? []]);
+        List<PendingRead>[] withoutIndex = [.. _rounds.Values, _pending, _request?.Reads ?? []];
+        SlowBatches += withoutIndex.Count(reads => reads.Exists(HasJustBecomeSlow));
+        var waiting = withoutIndex.Concat(_awaitingApply.UnorderedItems.Select(static item => item.Element.Reads));
         foreach (var read in waiting.SelectMany(static reads => reads).Where(static read => !read.IsCompleted).ToList())
         {
             if (read.Caller?.HasLeft == true)
@@ -139,6 +146,13 @@ internal sealed class ReadBarrier
             foreach (var read in round.Reads)
                 read.Complete(round.Index);
         }
+    }
+
+    /// <summary>All reads have the same timeout, so the difference of two deadlines is that of their arrivals.</summary>
+    private bool HasJustBecomeSlow(PendingRead read)
+    {
+        var slowTicks = Math.Max(2, SlowMs / _options.TickMs);
+        return !read.IsCompleted && _intake.NextDeadline - read.Deadline == slowTicks;
     }
 
     private void Process(PendingRead read)

@@ -21,6 +21,25 @@ public sealed class ReadBarrierTests
     }
 
     [Fact]
+    public void A_batch_of_reads_that_waits_long_for_its_index_is_counted_once()
+    {
+        var cluster = new TestCluster().Elect();
+        var leader = cluster.Leader;
+        cluster.Complete(leader.Put("a", "1"));
+        cluster.Complete(leader.Node.ReadBarrierAsync());
+        cluster.Tick(8);
+        Assert.Equal(0, leader.Status.Counters.SlowReadIndexes);
+
+        cluster.Network.Isolate(leader.Id);
+        var reads = Enumerable.Range(0, 20).Select(_ => leader.Node.ReadBarrierAsync()).ToList();
+        cluster.Settle();
+        cluster.Tick(8);
+
+        Assert.Equal(1, leader.Status.Counters.SlowReadIndexes);
+        Assert.DoesNotContain(reads, read => read.IsCompletedSuccessfully);
+    }
+
+    [Fact]
     public void Reads_on_a_follower_share_one_request_to_the_leader()
     {
         var cluster = new TestCluster().Elect();
