@@ -43,6 +43,7 @@ internal sealed class CertificateFiles
 
     private Loaded _loaded;
     private long _lastCheck;
+    private int _version;
 
     /// <exception cref="CertificateException">A file cannot be read or used.</exception>
     public CertificateFiles(TlsFiles files, ILogger logger, TlsPolicy? policy = null)
@@ -66,6 +67,18 @@ internal sealed class CertificateFiles
 
     /// <summary>Hears of each caller whose certificate is refused.</summary>
     public Action<RefusedCertificate>? Refused { get; set; }
+
+    public bool CanRevoke => _connections is not null;
+
+    /// <summary>Returns a number that grows whenever changed files have been loaded.</summary>
+    public int GetVersion()
+    {
+        lock (_reading)
+        {
+            ReloadIfDue();
+            return _version;
+        }
+    }
 
     /// <summary>Creates the TLS options for a listener.</summary>
     public SslServerAuthenticationOptions ForServer(HttpProtocols protocols, ConnectionContext? connection = null)
@@ -160,14 +173,28 @@ internal sealed class CertificateFiles
     {
         lock (_reading)
         {
-            if (Environment.TickCount64 - _lastCheck >= CheckInterval.TotalMilliseconds)
-            {
-                _lastCheck = Environment.TickCount64;
-                if (_authorities.Reload() | _own.Reload() | _outgoing.Reload() | _revoked.Reload())
-                    _loaded = Combine();
-            }
-
+            ReloadIfDue();
             return _loaded;
+        }
+    }
+
+    private void ReloadIfDue()
+    {
+        if (Environment.TickCount64 - _lastCheck < CheckInterval.TotalMilliseconds)
+            return;
+
+        _lastCheck = Environment.TickCount64;
+        if (!(_authorities.Reload() | _own.Reload() | _outgoing.Reload() | _revoked.Reload()))
+            return;
+
+        try
+        {
+            _loaded = PemFiles.Use(_files.CertificateFile, _ => Combine());
+            _version++;
+        }
+        catch (CertificateException error)
+        {
+            _logger.CertificateNotReloaded(_files.CertificateFile, error.Message);
         }
     }
 

@@ -31,16 +31,17 @@ internal static class PemFiles
         });
 
         certificates.RemoveAt(0);
-        return SslStreamCertificateContext.Create(leaf, certificates, offline: true);
+        return Use(certificateFile, _ => SslStreamCertificateContext.Create(leaf, certificates, offline: true));
     }
 
+    /// <remarks>The libraries do not document all errors that a file can cause, and none of them may stop a running member.</remarks>
     public static T Use<T>(string file, Func<string, T> read)
     {
         try
         {
             return read(file);
         }
-        catch (Exception error) when (error is CryptographicException or ArgumentException or IOException or UnauthorizedAccessException)
+        catch (Exception error) when (error is not CertificateException)
         {
             throw new CertificateException($"cannot use '{file}': {error.Message}", error);
         }

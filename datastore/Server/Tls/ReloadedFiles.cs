@@ -31,7 +31,7 @@ internal sealed class ReloadedFiles<T>
             var hasChanged = !content.AsSpan().SequenceEqual(_content);
             if (hasChanged)
             {
-                (Value, _content) = (_load(), content);
+                (Value, _content) = (PemFiles.Use(_files[0], _ => _load()), content);
                 _logger.CertificateReloaded(_files[0]);
             }
 

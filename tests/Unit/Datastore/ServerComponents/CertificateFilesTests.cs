@@ -77,6 +77,25 @@ public sealed class CertificateFilesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_certificate_that_TLS_cannot_use_is_ignored_on_reload()
+    {
+        Revoke("bob");
+        var log = new EventLog();
+        var running = new CertificateFiles(Files with { RevocationListFile = GetPath("revoked.crl") }, log);
+        string[] arguments = ["req", "-x509", "-subj", "/CN=server", "-key", GetPath("server.key"), "-out", GetPath("server.crt")];
+
+        await using (var key = ChildProcess.Start("openssl", ["dsaparam", "-genkey", "-noout", "-out", GetPath("server.key"), "1024"]))
+            Assert.Equal(0, await key.WaitForExitAsync());
+        await using (var certificate = ChildProcess.Start("openssl", arguments))
+            Assert.Equal(0, await certificate.WaitForExitAsync());
+
+        Revoke("alice");
+        await Until.TrueAsync("the files have been read again", async () => !await AcceptsAsync(running, "alice"));
+        Assert.True(await AcceptsAsync(running, "bob"));
+        Assert.Contains(nameof(LogMessages.CertificateNotReloaded), log.Events);
+    }
+
+    [Fact]
     public async Task Rejects_a_revoked_certificate_as_soon_as_the_CRL_contains_it()
     {
         Revoke("bob");
