@@ -7,6 +7,9 @@ namespace Raft.Server;
 /// <summary>Implements <c>--log-outputs</c>. A file is opened for each message, so that logrotate can rename or truncate it.</summary>
 internal sealed class LogWriter(IReadOnlyList<string> outputs, TextWriter standardOutput) : TextWriter
 {
+    /// <summary>The process's umask restricts it further.</summary>
+    private const UnixFileMode NewFileMode = (UnixFileMode)0b110_110_110;
+
     public override Encoding Encoding => Encoding.UTF8;
 
     /// <summary>Redirects the console logger. Returns false after printing an error if a file cannot be written.</summary>
@@ -25,6 +28,12 @@ internal sealed class LogWriter(IReadOnlyList<string> outputs, TextWriter standa
             _ = TryWrite(output, value);
     }
 
+    private static void Append(string path, string? text)
+    {
+        using var file = AppendedFile.Open(path, NewFileMode);
+        file.Write(Encoding.UTF8.GetBytes(text ?? ""));
+    }
+
     private bool TryWrite(string output, string? text)
     {
         try
@@ -34,7 +43,7 @@ internal sealed class LogWriter(IReadOnlyList<string> outputs, TextWriter standa
             else if (output is "stderr" or "/dev/stderr" or "systemd/journal")
                 Console.Error.Write(text);
             else
-                File.AppendAllText(output, text);
+                Append(output, text);
             return true;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

@@ -9,9 +9,8 @@ namespace Raft.Server.Auditing;
 /// Appends lines to a file that other members may write too. It never overwrites or removes anything, and starts no line within a torn one,
 /// which a power loss or a full disk can leave. Not thread-safe.
 /// </summary>
-internal sealed class AuditAppender
+internal sealed class AuditAppender(string path)
 {
-    private const int SetFlags = 4, AppendFlag = 0x400; // F_SETFL and O_APPEND on Linux
     private const int Interrupted = 4; // EINTR
 
     /// <summary>The time in which another process completes a write of which only a part is visible.</summary>
@@ -43,10 +42,10 @@ internal sealed class AuditAppender
         }
     }
 
-    private static bool EndsWithinLine(FileStream file)
+    private bool EndsWithinLine(FileStream file)
     {
         var length = file.Length;
-        if (length == 0 || ReadByte(file.Name, length - 1) is null or (byte)'\n')
+        if (length == 0 || ReadByte(length - 1) is null or (byte)'\n')
             return false;
 
         Thread.Sleep(WriteTime);
@@ -54,7 +53,7 @@ internal sealed class AuditAppender
     }
 
     /// <summary>Returns null if the file has just been rotated, or if this user may only write it.</summary>
-    private static byte? ReadByte(string path, long position)
+    private byte? ReadByte(long position)
     {
         try
         {
@@ -68,10 +67,8 @@ internal sealed class AuditAppender
         }
     }
 
-    /// <summary>
-    /// Returns the number of bytes written. .NET's own mode for appending only seeks to the end once, and does not report a partial write.
-    /// </summary>
-    private static int Write(FileStream file, ReadOnlySpan<byte> bytes)
+    /// <summary>Returns the number of bytes written. .NET does not report a partial write.</summary>
+    private int Write(FileStream file, ReadOnlySpan<byte> bytes)
     {
         if (!OperatingSystem.IsLinux())
         {
@@ -79,16 +76,11 @@ internal sealed class AuditAppender
             return bytes.Length;
         }
 
-        var written = Control(file.SafeFileHandle, SetFlags, AppendFlag) < 0
-            ? -1
-            : (int)WriteAtEnd(file.SafeFileHandle, ref MemoryMarshal.GetReference(bytes), bytes.Length);
+        var written = (int)WriteAtEnd(file.SafeFileHandle, ref MemoryMarshal.GetReference(bytes), bytes.Length);
         return written >= 0 ? written
             : Marshal.GetLastPInvokeError() == Interrupted ? 0
-            : throw new IOException($"{Marshal.GetLastPInvokeErrorMessage()}: '{file.Name}'");
+            : throw new IOException($"{Marshal.GetLastPInvokeErrorMessage()}: '{path}'");
     }
-
-    [DllImport("libc", EntryPoint = "fcntl", SetLastError = true)]
-    private static extern int Control(SafeFileHandle file, int command, int flags);
 
     [DllImport("libc", EntryPoint = "write", SetLastError = true)]
     private static extern nint WriteAtEnd(SafeFileHandle file, ref byte bytes, nint count);

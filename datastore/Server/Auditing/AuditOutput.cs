@@ -14,7 +14,7 @@ internal sealed class AuditOutput(string name) : IDisposable
         _ => 0,
     };
 
-    private readonly AuditAppender _appender = new();
+    private readonly AuditAppender _appender = new(name);
     private Stream? _stream;
 
     /// <summary>Appends whole lines. A file is opened for each call, so that logrotate can rename it without a signal.</summary>
@@ -60,20 +60,5 @@ internal sealed class AuditOutput(string name) : IDisposable
         : _descriptor == 1 ? Console.OpenStandardOutput()
         : Console.OpenStandardError();
 
-    private Stream Open()
-    {
-        if (_descriptor > 0)
-            return OpenConsole();
-
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.Append,
-            Access = FileAccess.Write,
-            Share = FileShare.ReadWrite | FileShare.Delete,
-            BufferSize = 0,
-        };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        return new FileStream(name, options);
-    }
+    private Stream Open() => _descriptor > 0 ? OpenConsole() : AppendedFile.Open(name, UnixFileMode.UserRead | UnixFileMode.UserWrite);
 }

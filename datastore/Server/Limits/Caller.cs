@@ -10,8 +10,6 @@ namespace Raft.Server.Limits;
 /// <summary>The origin of a call, for all limits and reports.</summary>
 internal sealed class Caller(IFeatureCollection features)
 {
-    private const int Ipv6NetworkBytes = 8;
-
     private readonly IHttpConnectionFeature? _connection = features.Get<IHttpConnectionFeature>();
     private readonly ConnectionAccount? _account = features.Get<ConnectionAccount>();
 
@@ -49,7 +47,7 @@ internal sealed class Caller(IFeatureCollection features)
     {
         Sharing.UserTurns => new(User ?? _connection?.ConnectionId),
         Sharing.TenantPlaces => new(User ?? MetLimits?.Tenant ?? _connection?.ConnectionId),
-        Sharing.AddressTurns or Sharing.AddressPlaces => new(Name: null, NetworkOf(Address)),
+        Sharing.AddressTurns or Sharing.AddressPlaces => new(Name: null, Address, NetworkOf(Address)),
 
         // The user separates the tenants behind a proxy, and the address the hosts of one user. A request arrives before its user is known,
         // and then counts for the user of its connection.
@@ -61,17 +59,20 @@ internal sealed class Caller(IFeatureCollection features)
     public static string NameOf(IPAddress? address) =>
         address is null ? "local" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
 
-    /// <summary>A single IPv6 host can usually use every address of its /64 network.</summary>
-    private static IPAddress? NetworkOf(IPAddress? address) => address switch
-    {
-        { IsIPv4MappedToIPv6: true } => address.MapToIPv4(),
-        { AddressFamily: AddressFamily.InterNetworkV6 } => new([.. address.GetAddressBytes()[..Ipv6NetworkBytes], .. new byte[8]]),
-        _ => address,
-    };
+    /// <summary>An IPv6 network of /64 can be the pods of a whole cluster, or one host that uses all its addresses.</summary>
+    private static ulong? NetworkOf(IPAddress? address) =>
+        address is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false }
+            ? BitConverter.ToUInt64(address.GetAddressBytes())
+            : null;
 }
 
 /// <summary>See <see cref="Caller.GetKey"/>.</summary>
-internal readonly record struct CallerKey(string? Name, IPAddress? Address = null);
+/// <param name="Network">If set, the callers of this network together get only as much as one other caller.</param>
+internal readonly record struct CallerKey(string? Name, IPAddress? Address = null, ulong? Network = null)
+{
+    /// <summary>The key that all callers of the network have in common, or this key itself.</summary>
+    public CallerKey Group => Network is null ? this : new(Name: null, Address: null, Network);
+}
 
 /// <summary>How a caller has shown who it is.</summary>
 /// <param name="User">Null if that is unknown.</param>
