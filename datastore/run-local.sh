@@ -34,8 +34,10 @@ create_certificates() {
   mkdir -p "$certificates"
   (
     CDPATH='' cd "$certificates"
-    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj "/CN=local authority" -keyout ca.key -out ca.crt
-    openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=member" -keyout member.key -out member.csr
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -pkeyopt ec_param_enc:named_curve \
+      -nodes -days 365 -subj "/CN=local authority" -keyout ca.key -out ca.crt
+    openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -pkeyopt ec_param_enc:named_curve \
+      -nodes -subj "/CN=member" -keyout member.key -out member.csr
     openssl x509 -req -in member.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 365 -out member.crt \
       -extfile <(echo "subjectAltName=DNS:localhost,IP:127.0.0.1")
   ) > "$data/certificates.log" 2>&1 || { cat "$data/certificates.log" >&2; exit 1; }

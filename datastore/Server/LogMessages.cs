@@ -238,9 +238,15 @@ internal static partial class LogMessages
 
     [LoggerMessage(
         111, LogLevel.Warning,
-        "This member has not caught up since its start, because {Cause}; refusing clients, because its log has changes of users, roles or "
-        + "authentication that it has not applied. If the cluster cannot recover, stop the member and use `raft-server snapshot salvage`")]
+        "This member has not caught up since its start, because {Cause}; refusing clients, because entries that it cannot apply may "
+        + "change users, roles or authentication. If the cluster cannot recover, stop the member and use `raft-server snapshot salvage`")]
     public static partial void CannotCheckPermissions(this ILogger logger, string cause);
+
+    [LoggerMessage(
+        112, LogLevel.Warning,
+        "Closed the silent connection of {Client}, because {Reason}. A client that sends no pings may not notice this; {Omitted} earlier "
+        + "ones were not logged")]
+    public static partial void SilentConnectionClosed(this ILogger logger, string client, string reason, int omitted);
 
     [LoggerMessage(170, LogLevel.Warning, "{Problem}")]
     public static partial void NodeWarning(this ILogger logger, string problem);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Runtime.ExceptionServices;
+using Raft.Client.Connections;
 using Raft.Server;
 using Raft.Server.Administration;
 using Raft.Server.Connections;
@@ -11,6 +12,7 @@ using Raft.Server.Snapshots;
 using Raft.Storage;
 using Raft.Transport;
 
+HomeDirectory.ProvideIfMissing();
 if (args is [TenantCommands.Name, ..])
 {
     return await new TenantCommands(Environment.GetEnvironmentVariable, Console.Out, Console.Error).RunAsync(args);
@@ -42,7 +44,6 @@ if (!LogWriter.TryInstall(options.LogOutputs))
     return OptionsReader.BadSettings;
 }
 
-using var ports = new EarlyPorts(options, TimeProvider.System);
 var exit = new ProcessExit(options);
 using var earlySignals = exit.EndOnSignal();
 ExceptionHandling.SetUnhandledExceptionHandler(exit.Abort);
@@ -81,8 +82,8 @@ if (memory.TotalBytes < MemoryLimits.MinimumBytes)
 try
 {
     ExistingData.Check(options);
-    await using var app = ServerApplication.Build(options, ports.Take, startLogger);
-    await ServeAsync(app, options, ports, exit, earlySignals);
+    await using var app = ServerApplication.Build(options, startLogger);
+    await ServeAsync(app, options, exit, earlySignals);
 }
 catch (Exception error)
 {
@@ -93,7 +94,7 @@ startLoggers.Dispose(); // waits for its messages
 exit.EndIfStoreIsOpen();
 return exit.Code;
 
-static async Task ServeAsync(WebApplication app, ServerOptions options, EarlyPorts ports, ProcessExit exit, IDisposable earlySignals)
+static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessExit exit, IDisposable earlySignals)
 {
     var host = exit.Host = app.Services.GetRequiredService<MemberHost>();
     host.Failed = error => exit.Begin(error, hasStarted: true);
@@ -112,7 +113,7 @@ static async Task ServeAsync(WebApplication app, ServerOptions options, EarlyPor
 
     try
     {
-        ListenCheck.Ensure(options, ports);
+        ListenCheck.Ensure(options);
         await host.StartAsync(CancellationToken.None);
         await app.Services.GetRequiredService<ForcedCluster>().RunAtStartAsync();
         await app.StartAsync();

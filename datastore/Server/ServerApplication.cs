@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Net;
-using System.Net.Sockets;
 using Grpc.AspNetCore.Server;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Reflection;
@@ -46,10 +44,9 @@ internal static class ServerApplication
     /// </summary>
     private const int RestoreMarginBytes = 16 << 20;
 
-    /// <param name="bind">Returns the socket of a listener.</param>
     /// <exception cref="CertificateException">A certificate file cannot be used.</exception>
     /// <exception cref="CannotStartException">The key for signed tokens cannot be used.</exception>
-    public static WebApplication Build(ServerOptions options, Func<EndPoint, Socket> bind, ILogger startLogger)
+    public static WebApplication Build(ServerOptions options, ILogger startLogger)
     {
         // All settings come from ServerOptions. The other builders would read files and variables that are meant for another program.
         var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
@@ -70,7 +67,7 @@ internal static class ServerApplication
         {
             sockets.MaxReadBufferSize = options.Memory.SocketBufferBytes;
             sockets.Backlog = ushort.MaxValue; // the kernel applies its own maximum
-            sockets.CreateBoundListenSocket = bind;
+            sockets.CreateBoundListenSocket = endpoint => ConnectionSetup.CreateListenSocket(endpoint, options.DeadClientTimeout);
         });
         CertificateFiles[] certificates = [.. new[] { clientCertificates, peerCertificates }.OfType<CertificateFiles>()];
         builder.WebHost.ConfigureKestrel(kestrel =>
@@ -144,6 +141,8 @@ internal static class ServerApplication
         services.AddSingleton<SocketTransportFactory>();
         services.AddSingleton<ConnectionLimiter>();
         services.AddSingleton<IConnectionListenerFactory>(static provider => provider.GetRequiredService<ConnectionLimiter>());
+        services.AddSingleton<SilentConnectionRelief>();
+        services.AddHostedService(static provider => provider.GetRequiredService<SilentConnectionRelief>());
         services.AddSingleton<HandshakeTurns>();
         services.AddSingleton<ClientRedirection>();
         services.AddHostedService(static provider => provider.GetRequiredService<ClientRedirection>());

@@ -21,10 +21,12 @@ internal sealed class WatchAccounting(LoadTable load, CallerAccounts accounts, L
     private LoadKey _last;
 
     /// <summary>Returns whether the caller may have another watch, and reports it if not.</summary>
-    public bool AdmitWatch(ByteString key)
+    public async ValueTask<bool> AdmitWatchAsync(ByteString key)
     {
         if (_holder is null || accounts.CheckWatch(_holder) is not { } limit)
         {
+            // The watch hub counts too, and may still have the watchers of a connection that was closed for this one.
+            await accounts.Silent.WaitForReleaseAsync();
             return true;
         }
 

@@ -27,6 +27,9 @@ internal static class ConnectionSetup
     /// </summary>
     public const int MetadataCountMax = 1_000;
 
+    /// <summary>The interval of TCP's keep-alive probes, and the range of their number. Linux permits no more.</summary>
+    private const int ProbeSeconds = 10, ProbesMin = 6, ProbesMax = 127;
+
     public static void AcceptHeadersOfEtcdClients(this KestrelServerOptions kestrel)
     {
         kestrel.RequestHeaderEncodingSelector = HostEncoding.Selector;
@@ -62,15 +65,16 @@ internal static class ConnectionSetup
     /// Creates a listening socket whose connections inherit TCP keep-alive, with etcd's period. HTTP/1 has no pings, so the watch of a
     /// client that has vanished would otherwise stay until its next event.
     /// </summary>
-    public static Socket CreateListenSocket(EndPoint endpoint)
+    /// <param name="deadClientTimeout">The kernel must not give up sooner. Zero asks for the longest time that it permits.</param>
+    public static Socket CreateListenSocket(EndPoint endpoint, TimeSpan deadClientTimeout)
     {
         var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
         if (endpoint is IPEndPoint)
         {
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 30);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 10);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 6);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, ProbeSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, CountProbes(deadClientTimeout));
         }
 
         return socket;
@@ -129,6 +133,9 @@ internal static class ConnectionSetup
         listen.UseTls(options, turns);
         listen.Use(next => plain = next);
     }
+
+    private static int CountProbes(TimeSpan timeout) =>
+        timeout == TimeSpan.Zero ? ProbesMax : (int)Math.Clamp(Math.Ceiling(timeout.TotalSeconds / ProbeSeconds), ProbesMin, ProbesMax);
 
     private static async Task ShakeHandsInTurnsAsync(ConnectionContext connection, ConnectionDelegate tls, HandshakeTurns turns)
     {

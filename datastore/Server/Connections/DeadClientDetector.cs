@@ -6,80 +6,79 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Raft.Server.Limits;
+using Raft.Server.Options;
 
 namespace Raft.Server.Connections;
 
-/// <summary>Resets a connection whose other kernel has stopped responding, so that a vanished client does not keep its capacity.</summary>
+/// <summary>
+/// Watches one connection for a client whose kernel has stopped responding. It first offers the connection to the limits that need its
+/// capacity, and resets it only much later: a reset during an outage is lost too, so a client that only listens would never learn of it.
+/// </summary>
 /// <remarks>
 /// A ping needs the client's process, which may be paused for minutes. <c>TCP_USER_TIMEOUT</c> would also end a paused client once its
 /// window is full. On an idle connection, a ping or TCP keep-alive gives the other kernel something to respond to.
 /// </remarks>
-internal sealed class DeadClientDetector(TimeSpan timeout)
+internal sealed class DeadClientDetector(ConnectionContext connection, ServerOptions options, SilentConnections silent) : ISilentConnection
 {
     /// <summary>Each sample is a system call on Kestrel's heartbeat thread, which serves all connections.</summary>
-    private const int SamplesPerTimeout = 4;
+    private const int SamplesPerSilence = 4;
 
-    private TimeSpan? _awaitingSince;
+    private readonly Socket _socket = connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket;
+    private readonly SilenceMeter _meter = new();
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TimeSpan _sampledAt = Now;
+    private bool _isMarked;
+
+    public ConnectionAccount? Account { get; } = connection.Features.Get<ConnectionAccount>();
+
+    public bool IsStillSilent => TcpState.TryRead(_socket)?.SinceAcknowledged >= options.SilentClientTime;
+
+    public bool HasUnsentData => TcpState.TryRead(_socket)?.UnsentBytes > 0;
+
+    public Task Ended => _ended.Task;
+
+    private static TimeSpan Now => TimeSpan.FromMilliseconds(Environment.TickCount64);
 
     /// <summary>Call this before any middleware wraps the connection. It has no effect on Unix sockets, or outside Linux.</summary>
-    /// <param name="timeout">Zero disables the detection.</param>
-    public static void Use(ListenOptions listen, TimeSpan timeout)
+    public static void Use(ListenOptions listen, ServerOptions options, SilentConnections silent)
     {
-        if (OperatingSystem.IsLinux() && listen.EndPoint is IPEndPoint && timeout > TimeSpan.Zero)
-        {
-            listen.Use(next => connection =>
-            {
-                Watch(connection, timeout);
-                return next(connection);
-            });
-        }
+        if (OperatingSystem.IsLinux() && listen.EndPoint is IPEndPoint && options.DeadClientTimeout > TimeSpan.Zero)
+            listen.Use(next => connection => new DeadClientDetector(connection, options, silent).ServeAsync(next));
     }
 
-    /// <summary>Records a sample, and returns whether the client has responded to nothing for the whole timeout.</summary>
-    public bool IsDead(TcpState state, TimeSpan now)
-    {
-        if (now - _awaitingSince is not { } waited || state.SinceAcknowledged < waited || !state.AwaitsResponse)
-        {
-            _awaitingSince = state.AwaitsResponse ? now : null;
-            return false;
-        }
+    public void Reset() => connection.Abort(new("The client's machine has stopped responding."));
 
-        // The backoff can exceed the timeout, and one lost packet must not end the connection.
-        var hasRetried = state.Probes > 1 || state.SinceSent < waited;
-        return waited >= timeout && hasRetried;
-    }
-
-    private static void Watch(ConnectionContext connection, TimeSpan timeout)
+    private async Task ServeAsync(ConnectionDelegate next)
     {
-        var socket = connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket;
-        var (detector, interval) = (new DeadClientDetector(timeout), timeout / SamplesPerTimeout);
-        var due = Now() + interval;
-        var limitsBackoff = TcpState.CanLimitBackoff;
         connection.Features.GetRequiredFeature<IConnectionHeartbeatFeature>().OnHeartbeat(_ => Sample(), connection);
-
-        void Sample()
+        try
         {
-            var now = Now();
-            if (now < due)
-                return;
-
-            due = now + interval;
-            try
-            {
-                // Otherwise, a machine that dies long after its window has filled is not probed for minutes.
-                if (limitsBackoff)
-                    TcpState.LimitBackoff(socket, interval);
-                limitsBackoff = false;
-
-                if (detector.IsDead(TcpState.Read(socket), now))
-                    connection.Abort(new("The client's machine has stopped responding."));
-            }
-            catch (Exception error) when (error is ObjectDisposedException or SocketException)
-            {
-                // The connection is closing. An exception would end this heartbeat for all other connections.
-            }
+            await next(connection);
         }
+        finally
+        {
+            _ended.SetResult();
+            silent.Unmark(this);
+        }
+    }
 
-        static TimeSpan Now() => TimeSpan.FromMilliseconds(Environment.TickCount64);
+    private void Sample()
+    {
+        var now = Now;
+        if (now - _sampledAt < options.SilentClientTime / SamplesPerSilence || TcpState.TryRead(_socket) is not { } state)
+            return;
+
+        _sampledAt = now;
+        var silence = _meter.Add(state, now);
+        var isSilent = silence >= options.SilentClientTime;
+        if (isSilent)
+            silent.Mark(this);
+        else if (_isMarked)
+            silent.Unmark(this);
+        _isMarked = isSilent;
+
+        if (silence >= options.DeadClientTimeout)
+            silent.Close(this, neededBy: null);
     }
 }

@@ -14,23 +14,19 @@ namespace Raft.Server.Connections;
 internal static class ListenCheck
 {
     /// <exception cref="CannotStartException">The process cannot listen on one of the URLs.</exception>
-    public static void Ensure(ServerOptions options, EarlyPorts ports)
+    public static void Ensure(ServerOptions options)
     {
         foreach (var (setting, url) in options.ListenClientUrls.Select(url => ("client", url))
             .Concat(options.ListenClientHttpUrls.Select(url => ("client-http", url)))
             .Concat(options.ListenPeerUrls.Select(url => ("peer", url)))
             .Concat(options.ListenMetricsUrls.Select(url => ("metrics", url))))
         {
-            if (ports.Holds(url.ListenEndPoint))
-            {
-                continue;
-            }
-
             try
             {
                 DeleteUnusedSocket(url);
-                using var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(url.ListenEndPoint);
-                socket.Listen();
+
+                // Do not listen, because a client that connected meanwhile would be reset.
+                SocketTransportOptions.CreateDefaultBoundListenSocket(url.ListenEndPoint).Dispose();
             }
             catch (SocketException error)
             {

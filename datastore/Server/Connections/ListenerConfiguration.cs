@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Raft.Server.Limits;
 using Raft.Server.Limits.Connections;
 using Raft.Server.Options;
 using Raft.Server.Tls;
@@ -60,7 +61,8 @@ internal static class ListenerConfiguration
             limiter.Apply(listen, limit, url.Scheme == "https");
             if (listener != Listeners.Peer) // the peer protocol has a shorter timeout of its own
             {
-                DeadClientDetector.Use(listen, kestrel.ApplicationServices.GetRequiredService<ServerOptions>().DeadClientTimeout);
+                var silent = kestrel.ApplicationServices.GetRequiredService<CallerAccounts>().Silent;
+                DeadClientDetector.Use(listen, kestrel.ApplicationServices.GetRequiredService<ServerOptions>(), silent);
             }
 
             listen.UseGracefulClose();

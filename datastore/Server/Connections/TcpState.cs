@@ -10,12 +10,11 @@ namespace Raft.Server.Connections;
 /// <param name="Unacknowledged">Segments in flight.</param>
 /// <param name="SinceSent">Time since data was sent or retransmitted. Probes carry no data.</param>
 /// <param name="SinceAcknowledged">Time since the last acknowledgement, even if it only repeated an earlier one.</param>
-internal readonly record struct TcpState(int Probes, uint Unacknowledged, TimeSpan SinceSent, TimeSpan SinceAcknowledged)
+/// <param name="UnsentBytes">Data that waits behind the segments in flight, or for a window.</param>
+internal readonly record struct TcpState(
+    int Probes, uint Unacknowledged, TimeSpan SinceSent, TimeSpan SinceAcknowledged, uint UnsentBytes = 0)
 {
-    private const int TcpInfo = 11, TcpRtoMaxMs = 44;
-
-    /// <summary>The option exists from Linux 6.15 on.</summary>
-    public static bool CanLimitBackoff { get; } = TryLimitBackoff();
+    private const int TcpInfo = 11;
 
     /// <summary>
     /// Whether the other kernel owes a response. Segments in flight do not suffice: a receiver that has run out of memory drops them, and
@@ -23,29 +22,20 @@ internal readonly record struct TcpState(int Probes, uint Unacknowledged, TimeSp
     /// </summary>
     public bool AwaitsResponse => Probes > 0 || (Unacknowledged > 0 && SinceSent < SinceAcknowledged);
 
-    public static TcpState Read(Socket socket)
+    /// <summary>Returns null if the connection is closing.</summary>
+    public static TcpState? TryRead(Socket socket)
     {
-        Span<byte> info = stackalloc byte[60];
-        socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info);
-        var words = MemoryMarshal.Cast<byte, uint>(info);
-        return new(info[3], words[6], TimeSpan.FromMilliseconds(words[11]), TimeSpan.FromMilliseconds(words[14]));
-    }
-
-    /// <summary>Limits the time between two retransmissions or probes, which otherwise doubles up to two minutes.</summary>
-    public static void LimitBackoff(Socket socket, TimeSpan limit) => socket.SetRawSocketOption(
-        (int)SocketOptionLevel.Tcp, TcpRtoMaxMs, BitConverter.GetBytes((int)Math.Clamp(limit.TotalMilliseconds, 1_000, 120_000)));
-
-    private static bool TryLimitBackoff()
-    {
+        Span<byte> info = stackalloc byte[148];
         try
         {
-            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            LimitBackoff(socket, TimeSpan.Zero);
-            return true;
+            socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info);
         }
-        catch (SocketException)
+        catch (Exception error) when (error is ObjectDisposedException or SocketException)
         {
-            return false;
+            return null;
         }
+
+        var words = MemoryMarshal.Cast<byte, uint>(info);
+        return new(info[3], words[6], TimeSpan.FromMilliseconds(words[11]), TimeSpan.FromMilliseconds(words[14]), words[36]);
     }
 }

@@ -92,7 +92,7 @@ internal static class MemberConfiguration
     };
 
     /// <summary>Lets the limits that a member's components enforce report their use.</summary>
-    public static void ReportUse(LimitTable limits, Node.Node node, StorePace pace)
+    public static void ReportUse(LimitTable limits, Node.Node node, StorePace pace, FleetQueue fleet)
     {
         limits.PendingRequests.GetUsed = () => node.Backlog.Requests;
         limits.PendingRequestMemory.GetUsed = () => node.Backlog.Bytes;
@@ -101,6 +101,7 @@ internal static class MemberConfiguration
         limits.WatchedKeys.GetUsed = () => node.Watches.WatchedBytes;
         limits.UnsentEventMemory.GetUsed = () => node.Watches.QueuedBytes;
         limits.UnsentEvents.GetUsed = () => node.Watches.PendingEvents;
+        limits.WideChanges.GetUsed = () => (long)(fleet.UsedPart * limits.WideChanges.Capacity);
         limits.StoreWork.GetUsed = () => pace.UsedPercent;
     }
 

@@ -315,6 +315,9 @@ internal sealed class MemberHost(
         Self = MemberId.None,
         SoftwareVersion = ProductVersion.Own,
         ClientTls = () => certificates.Files?.ForClient() ?? new(),
+
+        // Without a revocation list, an old certificate does an open connection no harm.
+        GetCertificateVersion = certificates.Files is { CanRevoke: true } files ? files.GetVersion : null,
     };
 }
 

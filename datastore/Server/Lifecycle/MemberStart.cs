@@ -128,7 +128,7 @@ internal static class MemberStart
         member.Space.Report();
         loop.Start(node, status =>
         {
-            member.Fleet.Observe(status.Applied, status.Last.Index);
+            member.Fleet.Observe(hasWritesInFlight: status.Applied < status.Last.Index);
             member.Health.Observe(status.Leader);
         });
         MemberTasks.Start(member, options, directory, scans.Reader, time, logger);

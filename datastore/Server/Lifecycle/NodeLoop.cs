@@ -47,9 +47,14 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
     /// <summary>The value of <see cref="Environment.TickCount64"/> when the current iteration began, or 0 between iterations.</summary>
     private long _iterationStart;
 
+    private long _lateHeartbeats;
+
     /// <summary>How long the current iteration has been running. Only the store can block an iteration.</summary>
     public TimeSpan BlockedFor =>
         TimeSpan.FromMilliseconds(Volatile.Read(ref _iterationStart) is > 0 and var start ? Environment.TickCount64 - start : 0);
+
+    /// <summary>The heartbeats that a leader has sent more than one interval late. Each follower counts, as in etcd.</summary>
+    public long LateHeartbeats => Volatile.Read(ref _lateHeartbeats);
 
     private bool HasWork
     {
@@ -161,7 +166,13 @@ internal sealed class NodeLoop(TimeSpan tick, WriteAheadLog log) : IDisposable
             // would trigger an election timeout even though the leader is healthy.
             _iteration.Enter();
             node.Tick();
-            nextTick = nextTick + tick < clock.Elapsed ? clock.Elapsed + tick : nextTick + tick;
+            var isLate = nextTick + tick < clock.Elapsed;
+            if (isLate && node.Status.IsLeader)
+            {
+                Interlocked.Add(ref _lateHeartbeats, node.Status.Consensus.Progress.Count - 1);
+            }
+
+            nextTick = isLate ? clock.Elapsed + tick : nextTick + tick;
             RunIteration(node);
         }
     }

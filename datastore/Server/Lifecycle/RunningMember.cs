@@ -35,10 +35,11 @@ internal sealed class RunningMember : IAsyncDisposable
         _logger = loggers.CreateLogger<RunningMember>();
         _watchLoop = new WatchLoop(node.Watches);
         Fleet = new FleetQueue(
-            static work => ThreadPool.UnsafeQueueUserWorkItem(static action => action(), work, preferLocal: false), time);
+            static work => ThreadPool.UnsafeQueueUserWorkItem(static action => action(), work, preferLocal: false),
+            limits.WideChanges, time);
         var processors = Environment.ProcessorCount;
         Pace = new StorePace(() => node.HasQueue || ThreadPool.PendingWorkItemCount > processors, limits.StoreWork, time);
-        MemberConfiguration.ReportUse(limits, node, Pace);
+        MemberConfiguration.ReportUse(limits, node, Pace, Fleet);
         log.Synced = Pace.Delay.Add;
         Hashing = new StateHashing(node, store.Damage, Pace, limits);
         Tasks = new BackgroundTaskRunner(time, _logger);
@@ -97,6 +98,9 @@ internal sealed class RunningMember : IAsyncDisposable
 
     /// <inheritdoc cref="PeerTransport.UnsentSnapshots"/>
     public IEnumerable<(MemberId To, long Bytes)> UnsentSnapshots => _transport.UnsentSnapshots;
+
+    /// <inheritdoc cref="NodeLoop.LateHeartbeats"/>
+    public long LateHeartbeats => _loop.LateHeartbeats;
 
     /// <summary>A number that grows with each write and each read.</summary>
     public long Requests => (long)Node.Status.Consensus.Applied.Value + Node.Store.Operations.Ranges;

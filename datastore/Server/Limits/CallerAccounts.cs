@@ -6,8 +6,8 @@ using Raft.Server.Options;
 namespace Raft.Server.Limits;
 
 /// <summary>
-/// Counts each caller's resources, and decides whether it may take more (see <see cref="Holder"/>). Nothing that is open is taken
-/// away. Thread-safe.
+/// Counts each caller's resources, and decides whether it may take more (see <see cref="Holder"/>). Before it refuses, it closes
+/// the silent connections that are in the way. Nothing else that is open is taken away. Thread-safe.
 /// </summary>
 internal sealed class CallerAccounts
 {
@@ -30,6 +30,8 @@ internal sealed class CallerAccounts
 
     /// <summary>Whether connections set memory aside for calls. A lowered limit on calls applies to all of them.</summary>
     public bool ConnectionsPrepay { get; }
+
+    public SilentConnections Silent { get; } = new();
 
     /// <summary>The memory of all connections and streams.</summary>
     public long LastingBytes => _total[Resource.Bytes];
@@ -64,31 +66,14 @@ internal sealed class CallerAccounts
         }
     }
 
-    /// <summary>
-    /// Returns the limit that refuses a further connection, or null. Connections stop at half the usual multiple, so that the other clients
-    /// at the same address can still open streams. That leaves a reserve of descriptors too.
-    /// </summary>
-    public Limit? CheckConnection(Holder holder) =>
-        !holder.MayTake(Resource.Bytes, Unreserved(_limits.ConnectionMemory) / 2) ? _limits.ConnectionMemory
-        : !holder.MayTake(Resource.Connections, _limits.ClientConnections.Capacity - _total[Resource.Connections])
-            ? _limits.ClientConnections
-            : null;
+    /// <summary>Returns the limit that refuses a further connection, or null.</summary>
+    public Limit? CheckConnection(Holder holder) => Check(holder, static (accounts, holder) => accounts.FindConnectionLimit(holder));
 
-    public Limit? CheckStream(Holder holder) =>
-        !holder.MayTake(Resource.Streams, Unreserved(_limits.OpenCalls)) ? _limits.OpenCalls
-        : !holder.MayTake(Resource.Bytes, Unreserved(_limits.ConnectionMemory)) ? _limits.ConnectionMemory
-        : null;
+    public Limit? CheckStream(Holder holder) => Check(holder, static (accounts, holder) => accounts.FindStreamLimit(holder));
 
-    /// <summary>Only other short calls count against a caller, so that one with many streams can still read, write and renew.</summary>
-    public Limit? CheckShortCall(Holder holder)
-    {
-        var (calls, callsInMemory) = (Free(_limits.OpenCalls), Free(_limits.ConnectionMemory) / MemoryLimits.CallBytes);
-        var (limit, free) = calls <= callsInMemory ? (_limits.OpenCalls, calls) : (_limits.ConnectionMemory, callsInMemory);
-        return free > 0 && holder.MayTake(Resource.ShortCalls, free) ? null : limit;
-    }
+    public Limit? CheckShortCall(Holder holder) => Check(holder, static (accounts, holder) => accounts.FindShortCallLimit(holder));
 
-    public Limit? CheckWatch(Holder holder) =>
-        holder.MayTake(Resource.Watches, _limits.Watches.Capacity - _total[Resource.Watches]) ? null : _limits.Watches;
+    public Limit? CheckWatch(Holder holder) => Check(holder, static (accounts, holder) => accounts.FindWatchLimit(holder));
 
     /// <summary>Returns the addresses of each user that hold the most memory.</summary>
     public IReadOnlyList<Holding> Read()
@@ -117,6 +102,55 @@ internal sealed class CallerAccounts
         Bytes = holder[Resource.Bytes] + holder[Resource.ResponseBytes] + (holder[Resource.ShortCalls] * MemoryLimits.CallBytes)
             + (holder[Resource.Watches] * MemoryLimits.WatcherBytes),
     };
+
+    private Limit? Check(Holder holder, Func<CallerAccounts, Holder, Limit?> findLimit)
+    {
+        while (findLimit(this, holder) is { } limit)
+        {
+            if (!TryCloseSilentFor(limit))
+            {
+                return limit;
+            }
+        }
+
+        return null;
+    }
+
+    private bool TryCloseSilentFor(Limit limit)
+    {
+        if (limit == _limits.OpenCalls)
+        {
+            return Silent.TryCloseOldest(limit, Resource.Streams) || Silent.TryCloseOldest(limit, Resource.ShortCalls);
+        }
+
+        return Silent.TryCloseOldest(limit, limit == _limits.Watches ? Resource.Watches : Resource.Connections);
+    }
+
+    /// <summary>
+    /// Connections stop at half the usual multiple, so that the other clients at the same address can still open streams. That leaves a
+    /// reserve of descriptors too.
+    /// </summary>
+    private Limit? FindConnectionLimit(Holder holder) =>
+        !holder.MayTake(Resource.Bytes, Unreserved(_limits.ConnectionMemory) / 2) ? _limits.ConnectionMemory
+        : !holder.MayTake(Resource.Connections, _limits.ClientConnections.Capacity - _total[Resource.Connections])
+            ? _limits.ClientConnections
+            : null;
+
+    private Limit? FindStreamLimit(Holder holder) =>
+        !holder.MayTake(Resource.Streams, Unreserved(_limits.OpenCalls)) ? _limits.OpenCalls
+        : !holder.MayTake(Resource.Bytes, Unreserved(_limits.ConnectionMemory)) ? _limits.ConnectionMemory
+        : null;
+
+    /// <summary>Only other short calls count against a caller, so that one with many streams can still read, write and renew.</summary>
+    private Limit? FindShortCallLimit(Holder holder)
+    {
+        var (calls, callsInMemory) = (Free(_limits.OpenCalls), Free(_limits.ConnectionMemory) / MemoryLimits.CallBytes);
+        var (limit, free) = calls <= callsInMemory ? (_limits.OpenCalls, calls) : (_limits.ConnectionMemory, callsInMemory);
+        return free > 0 && holder.MayTake(Resource.ShortCalls, free) ? null : limit;
+    }
+
+    private Limit? FindWatchLimit(Holder holder) =>
+        holder.MayTake(Resource.Watches, _limits.Watches.Capacity - _total[Resource.Watches]) ? null : _limits.Watches;
 
     private Holder Refer(Holder parent, int multiple, string? user, string? address)
     {

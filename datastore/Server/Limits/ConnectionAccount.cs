@@ -29,7 +29,10 @@ internal sealed class ConnectionAccount : IDisposable
     private readonly CallerAccounts _accounts;
     private readonly Holder _anonymous;
     private readonly int _bytes;
-    private Dictionary<string, Holder>? _users;
+
+    /// <summary>The anonymous holder, and one for each user. The array is replaced under the lock, and can be read without it.</summary>
+    private volatile Holder[] _holders;
+
     private volatile Holder _owner;
     private bool _isClosed;
     private int _prepaidCalls;
@@ -37,6 +40,7 @@ internal sealed class ConnectionAccount : IDisposable
     private ConnectionAccount(CallerAccounts accounts, Holder anonymous, int bytes)
     {
         (_accounts, _anonymous, _owner, _bytes) = (accounts, anonymous, anonymous, bytes);
+        _holders = [anonymous];
         Charge(1);
     }
 
@@ -80,7 +84,7 @@ internal sealed class ConnectionAccount : IDisposable
                 return null;
             }
 
-            var holder = (_users ??= []).GetValueOrDefault(user) ?? (_users[user] = _accounts.Open(user, _anonymous.Address!));
+            var holder = GetHolder(user);
             if (_owner == _anonymous)
             {
                 if (_accounts.CheckConnection(holder) is { } limit)
@@ -104,17 +108,34 @@ internal sealed class ConnectionAccount : IDisposable
 
     public void Vacate(PrepaidCall kind) => Interlocked.And(ref _prepaidCalls, ~(int)kind);
 
+    public bool Holds(Resource resource) => Array.Exists(_holders, holder => holder[resource] > 0);
+
+    /// <inheritdoc cref="Holder.WriteOff"/>
+    public void WriteOff() => Array.ForEach(_holders, static holder => holder.WriteOff());
+
     public void Dispose()
     {
         lock (_lock)
         {
             _isClosed = true;
             Charge(-1);
-            foreach (var holder in (_users?.Values ?? Enumerable.Empty<Holder>()).Append(_anonymous))
+            foreach (var holder in _holders)
             {
                 _accounts.Close(holder);
             }
         }
+    }
+
+    private Holder GetHolder(string user)
+    {
+        if (Array.Find(_holders, holder => holder.User == user) is { } known)
+        {
+            return known;
+        }
+
+        var added = _accounts.Open(user, _anonymous.Address!);
+        _holders = [.. _holders, added];
+        return added;
     }
 
     private void Charge(int sign)

@@ -76,7 +76,7 @@ internal sealed class FairLimiter(Limit limit, Resource? charged = null)
             Add(place, amount, displaced: ended);
             for (var own = GetShare(place); _used > limit.Capacity && _stakes.Count > 1;)
             {
-                var newest = _shares.Values.Prepend(own).MaxBy(static share => share.Held)!.Stakes.Last!.Value;
+                var newest = FindLargest(own).Stakes.Last!.Value;
                 Add(newest.Permit, -newest.Permit.Amount);
                 _ = newest.Displaced!.CancelAsync();
             }
@@ -128,7 +128,7 @@ internal sealed class FairLimiter(Limit limit, Resource? charged = null)
     /// <param name="wait">Gets the task that completes at the turn.</param>
     internal async ValueTask<bool> WaitAsync(Permit permit, long amount, Func<Task, Task> wait, CancellationToken cancellation)
     {
-        using var waiting = limit.BeginWait(permit.Caller);
+        using var waiting = limit.BeginWait(permit.Caller, amount);
         LinkedListNode<Waiter> place;
         lock (_lock)
         {
@@ -260,11 +260,24 @@ internal sealed class FairLimiter(Limit limit, Resource? charged = null)
     {
         if (share.Waiters.First?.Value is { } next)
         {
-            share.Turn = (next.Permit.Amount > 0 ? -1 : share.Start + next.Amount, next.Arrival);
+            share.Turn = (next.Permit.Amount > 0 ? -1 : share.Start + (next.Amount * CountWaitingInNetwork(share)), next.Arrival);
             _turns.Add(share);
         }
 
         ForgetIfIdle(share);
+    }
+
+    /// <summary>Each caller of a network pays for all of them, so that more addresses bring the network no more turns.</summary>
+    private int CountWaitingInNetwork(Share share) =>
+        share.Key.Network is { } network ? 1 + _turns.Count(other => other.Key.Network == network) : 1;
+
+    /// <summary>Returns the caller that holds the most, within the network that holds the most. In a tie, it is the given one.</summary>
+    private Share FindLargest(Share own)
+    {
+        var shares = _shares.Values.Where(share => share != own).Prepend(own);
+        if (limit.Sharing == Sharing.AddressPlaces)
+            shares = shares.GroupBy(static share => share.Key.Group).MaxBy(static group => group.Sum(static share => share.Held))!;
+        return shares.MaxBy(static share => share.Held)!;
     }
 
     private void ForgetIfIdle(Share share)

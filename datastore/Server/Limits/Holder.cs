@@ -42,6 +42,11 @@ internal sealed class Holder(Holder? parent, int multiple, string? user = null, 
     private readonly long[] _amounts = new long[(int)Resource.ResponseBytes + 1];
     private readonly int _multiple = multiple;
 
+    /// <summary>Orders the changes with <see cref="WriteOff"/>, so that the parents lose each amount exactly once.</summary>
+    private readonly Lock _changing = new();
+
+    private bool _isWrittenOff;
+
     public Holder? Parent => parent;
 
     public string? User => user;
@@ -55,9 +60,25 @@ internal sealed class Holder(Holder? parent, int multiple, string? user = null, 
 
     public void Add(Resource resource, long amount)
     {
-        for (var holder = this; holder is not null; holder = holder.Parent)
+        lock (_changing)
         {
-            Interlocked.Add(ref holder._amounts[(int)resource], amount);
+            if (!_isWrittenOff)
+            {
+                AddWithParents(resource, amount);
+            }
+        }
+    }
+
+    /// <summary>Releases everything now, because the connection is being closed. Later changes have no effect.</summary>
+    public void WriteOff()
+    {
+        lock (_changing)
+        {
+            _isWrittenOff = true;
+            foreach (var resource in Enum.GetValues<Resource>())
+            {
+                AddWithParents(resource, -this[resource]);
+            }
         }
     }
 
@@ -73,5 +94,13 @@ internal sealed class Holder(Holder? parent, int multiple, string? user = null, 
         }
 
         return true;
+    }
+
+    private void AddWithParents(Resource resource, long amount)
+    {
+        for (var holder = this; holder is not null; holder = holder.Parent)
+        {
+            Interlocked.Add(ref holder._amounts[(int)resource], amount);
+        }
     }
 }

@@ -28,7 +28,7 @@ internal enum Sharing
     /// <summary>Users take turns. Without authentication, connections do.</summary>
     UserTurns,
 
-    /// <summary>Addresses take turns, because a login has no user yet.</summary>
+    /// <summary>Addresses take turns, because a login has no user yet. Those of one IPv6 network divide one turn among them.</summary>
     AddressTurns,
 
     /// <summary>One tenant can use everything, and gives up its newest calls when another needs their places.</summary>
@@ -48,6 +48,7 @@ internal sealed class Limit(string name, string protects, long size, LimitUnit u
 {
     private long _used;
     private long _earlierNeed;
+    private long _wanted;
     private long _waitedTicks;
     private long _refusals;
 
@@ -80,6 +81,9 @@ internal sealed class Limit(string name, string protects, long size, LimitUnit u
     /// <summary>The present use. For <see cref="Sharing.PerCall"/>, it is the most that a call has needed recently.</summary>
     public long Used => GetUsed?.Invoke() ?? Math.Max(Volatile.Read(ref _used), _earlierNeed);
 
+    /// <summary>The amount for which calls are waiting, as far as they have stated it.</summary>
+    public long Wanted => Volatile.Read(ref _wanted);
+
     /// <summary>The sum of all waits that have ended.</summary>
     public TimeSpan Waited => new(Volatile.Read(ref _waitedTicks));
 
@@ -107,7 +111,11 @@ internal sealed class Limit(string name, string protects, long size, LimitUnit u
     }
 
     /// <summary>Dispose of the result when the wait has ended.</summary>
-    public Wait BeginWait(Caller? caller) => new(this, caller, Stopwatch.GetTimestamp());
+    public Wait BeginWait(Caller? caller, long amount = 0)
+    {
+        Interlocked.Add(ref _wanted, amount);
+        return new(this, caller, amount, Stopwatch.GetTimestamp());
+    }
 
     public void AddWait(TimeSpan time, Caller? caller = null)
     {
@@ -136,8 +144,12 @@ internal sealed class Limit(string name, string protects, long size, LimitUnit u
         return new(status);
     }
 
-    internal readonly struct Wait(Limit limit, Caller? caller, long started) : IDisposable
+    internal readonly struct Wait(Limit limit, Caller? caller, long amount, long started) : IDisposable
     {
-        public void Dispose() => limit.AddWait(Stopwatch.GetElapsedTime(started), caller);
+        public void Dispose()
+        {
+            Interlocked.Add(ref limit._wanted, -amount);
+            limit.AddWait(Stopwatch.GetElapsedTime(started), caller);
+        }
     }
 }

@@ -180,6 +180,10 @@ internal sealed class LimitTable(ServerOptions options, DescriptorLimits descrip
     public Limit WatchSenders { get; } = Add(
         rows, "watch_senders", "the queue of the thread pool", 64, Count, Sharing.None, "late events", "Add cores.");
 
+    public Limit WideChanges { get; } = Add(
+        rows, "wide_changes", "CPU time of writes, while changes that match more than 64 watchers keep the member busy",
+        25 * cores, PercentOfCore, Sharing.None, "late events", "Change widely watched keys less often, or add cores.");
+
     // ---- Work on the whole store ----
 
     public Limit SnapshotExports { get; } = Add(

@@ -19,9 +19,10 @@ internal static class MetricsEndpoint
         var grpc = endpoints.ServiceProvider.GetRequiredService<GrpcMetrics>();
         var connections = endpoints.ServiceProvider.GetRequiredService<ConnectionMetrics>();
         var limiter = endpoints.ServiceProvider.GetRequiredService<ConnectionLimiter>();
+        var silent = endpoints.ServiceProvider.GetRequiredService<SilentConnectionRelief>();
         var limits = endpoints.ServiceProvider.GetRequiredService<LimitMetrics>();
         var audit = endpoints.ServiceProvider.GetRequiredService<AuditLog>();
-        return endpoints.MapGet("/metrics", async context =>
+        return endpoints.MapMethods("/metrics", [HttpMethods.Get, HttpMethods.Head], async context =>
         {
             context.Response.ContentType = MetricWriter.ContentType;
             context.Response.Headers.Append("Vary", "Accept-Encoding");
@@ -34,7 +35,7 @@ internal static class MetricsEndpoint
             }
 
             MetricSet.Write(
-                output, server.All, grpc.All, connections.All, limiter.All, limits.All, audit.Metrics, ProcessMetrics.All,
+                output, server.All, grpc.All, connections.All, limiter.All, silent.All, limits.All, audit.Metrics, ProcessMetrics.All,
                 StorageMetrics.All, TransportMetrics.All);
             await output.CompleteAsync();
         });

@@ -56,6 +56,12 @@ internal sealed class ServerMetrics
         Gauge(
             "etcd_server_proposals_pending", "Proposals that are not committed yet.", static member => member.Node.Status.PendingProposals);
         Counter("etcd_server_slow_apply_total", "Batches that took over 100 ms to apply.", static member => Counters(member).SlowApplies);
+        Counter(
+            "etcd_server_heartbeat_send_failures_total", "Heartbeats that this member has sent more than one interval late as the leader.",
+            static member => member.LateHeartbeats);
+        Counter(
+            "etcd_server_slow_read_indexes_total", "Batches of linearizable reads that have waited 500 ms for their read index.",
+            static member => Counters(member).SlowReadIndexes);
         Gauge("raft_server_voters", "Voting members of the cluster.", static member => Status(member).Configuration.Voters.Count);
         Gauge("raft_server_cluster_version", "Current cluster version.", static member => member.Node.ClusterVersion);
         Gauge("raft_server_term", "Current Raft term.", static member => Status(member).Term.Value);

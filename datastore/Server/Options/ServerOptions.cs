@@ -44,7 +44,10 @@ internal sealed record ServerOptions
     public TimeSpan KeepAliveTimeout { get; init; }
 
     /// <summary>How long a client's machine may acknowledge nothing. Zero means no limit.</summary>
-    public TimeSpan DeadClientTimeout { get; init; } = TimeSpan.FromSeconds(20);
+    public TimeSpan DeadClientTimeout { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>The shorter time that applies while other clients need the capacity of its connections.</summary>
+    public TimeSpan SilentClientTime { get; init; } = TimeSpan.FromSeconds(20);
 
     public IReadOnlyList<Uri> ListenClientUrls { get; init; } = [];
 

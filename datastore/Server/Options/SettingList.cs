@@ -36,13 +36,13 @@ internal static class SettingList
         new(
             "grpc-keepalive-timeout", "5m",
             "Time for the response to a ping, after which the connection is closed. Unless this is set, an unreachable machine gets only "
-            + "20 s. 0 disables both limits.",
+            + "20 s while other clients need its capacity. 0 disables both limits.",
             (o, v) => o with { KeepAliveTimeout = DurationOrZero(v, TimeSpan.Zero) })
         {
-            // A longer time may be meant to outlast an outage of the network. A shorter one concerns only pings.
-            IfGiven = o => o.KeepAliveTimeout > o.DeadClientTimeout || o.KeepAliveTimeout == TimeSpan.Zero
-                ? o with { DeadClientTimeout = o.KeepAliveTimeout }
-                : o,
+            // A longer time may be meant to outlast an outage of the network. A shorter one than 20 s concerns only pings.
+            IfGiven = o => o.KeepAliveTimeout > o.SilentClientTime || o.KeepAliveTimeout == TimeSpan.Zero
+                ? o with { DeadClientTimeout = o.KeepAliveTimeout, SilentClientTime = o.KeepAliveTimeout }
+                : o with { DeadClientTimeout = o.SilentClientTime },
         },
         new(
             "advertise-client-urls", "", "Client URLs to publish in the member list. Default: the value of --listen-client-urls.",

@@ -37,7 +37,7 @@ internal sealed class WatchAccess(
             RpcErrors.ThrowIfError(auth.CheckRead(identity, range.First, range.RangeEnd));
             if ((_user ??= DeclaredUser.Find(auth, identity?.User, context)) is not null)
                 _isDeclared.TrySetResult();
-            var isAdmitted = accounting.AdmitWatch(request.Key);
+            var isAdmitted = await accounting.AdmitWatchAsync(request.Key);
             audit.AddWatch(context, request, isAdmitted ? Status.DefaultSuccess : LimitErrors.TooManyCalls);
             return isAdmitted ? null : LimitErrors.TooManyCalls.Detail;
         }

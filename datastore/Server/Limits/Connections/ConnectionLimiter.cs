@@ -72,11 +72,13 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
             : _endpoints.Find(known => known.EndPoint.Equals(new IPEndPoint(IPAddress.Loopback, ((IPEndPoint)endpoint).Port)));
         return new LimitedListener(
             await _sockets.BindAsync(endpoint, cancellationToken),
-            connection => limit.TryAcquire(connection.RemoteEndPoint) && (limit != Clients || TryEnter(connection, isTls)));
+            connection => limit == Clients ? TryEnter(connection, isTls) : limit.TryAcquire(connection.RemoteEndPoint));
     }
 
+    /// <summary>The accounts enforce the limit for clients, because they can close a silent connection instead of refusing.</summary>
     private bool TryEnter(ConnectionContext connection, bool isTls)
     {
+        Clients.Acquire();
         var bytes = isTls ? MemoryLimits.TlsConnectionBytes + RecordBuffers.KeptBytes : MemoryLimits.ConnectionBytes;
         if (ConnectionAccount.TryOpen(_accounts, connection.RemoteEndPoint, bytes) is not { } entry)
         {
@@ -101,6 +103,9 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
             limit.Refuse(user: null, Caller.NameOf((remote as IPEndPoint)?.Address));
             return false;
         }
+
+        /// <summary>Counts a connection without a check.</summary>
+        public void Acquire() => limit.Add(1);
 
         /// <summary>Releases a connection that will not be served.</summary>
         public void Reject()

@@ -6,14 +6,18 @@ using System.Net.Sockets;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Net.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
+using Raft.Server.Limits;
 using static Raft.Server.Tests.Fixtures.RawHttp2Client;
 
 namespace Raft.Server.Tests.Connections;
 
-/// <summary>A vanished fleet once kept its connections for five minutes, so that the member refused it when it returned.</summary>
+/// <summary>Tests clients whose machine stops responding, for a while or forever.</summary>
 public sealed class DeadClientTests
 {
+    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(2);
+
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -21,7 +25,7 @@ public sealed class DeadClientTests
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "needs TCP_INFO");
         await using var server = await InProcessServer.StartAsync(
-            options => options with { DeadClientTimeout = TimeSpan.FromSeconds(2) }, "--grpc-keepalive-interval=1s");
+            options => options with { SilentClientTime = Silence, DeadClientTimeout = Silence }, "--grpc-keepalive-interval=1s");
         using var channel = GrpcChannel.ForAddress(server.ClientUrl);
         using var paused = await WatchWithGrpcAsync(server);
         using var idle = await WatchWithGrpcAsync(server);
@@ -33,11 +37,9 @@ public sealed class DeadClientTests
         Vanish(receiving);
         var large = new PutRequest { Key = ByteString.CopyFromUtf8("y"), Value = ByteString.CopyFrom(new byte[1 << 20]) };
         await new KV.KVClient(channel).PutAsync(large);
-        await Until.TrueAsync("the vanished clients are released", () => !IsKept(idle.Socket) && !IsKept(receiving));
-        Assert.True(IsKept(full));
-
+        await Until.TrueAsync("the window is full", () => full.Available > 8 * 1024);
         Vanish(full);
-        await Until.TrueAsync("the client that vanished with a full window is released", () => !IsKept(full));
+        await Until.TrueAsync("the vanished clients are released", () => !IsKept(idle.Socket) && !IsKept(receiving) && !IsKept(full));
         Assert.True(IsKept(paused.Socket));
         Assert.True(IsKept(pausedAndFull));
 
@@ -51,8 +53,40 @@ public sealed class DeadClientTests
         });
     }
 
+    [Fact]
+    public async Task A_silent_watcher_keeps_its_connection_until_another_client_needs_it()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "needs TCP_INFO");
+        var metricsUrl = $"http://127.0.0.1:{FreePort.Take()}";
+        await using var server = await InProcessServer.StartAsync(
+            options => options with { SilentClientTime = Silence }, "--grpc-keepalive-interval=1s", $"--listen-metrics-urls={metricsUrl}");
+        using var older = await WatchWithGrpcAsync(server);
+        using var newer = await WatchWithJsonAsync(server);
+        using var channel = GrpcChannel.ForAddress(server.ClientUrl);
+        Vanish(older.Socket);
+        await UntilSilentAsync(1);
+        Vanish(newer);
+        await new KV.KVClient(channel).PutAsync(new() { Key = ByteString.CopyFromUtf8("y") });
+        await UntilSilentAsync(2);
+
+        server.Application.Services.GetRequiredService<LimitTable>().ClientConnections.Size = 3;
+        using var another = await WatchWithJsonAsync(server);
+
+        await Until.TrueAsync("the older connection is closed", () => !IsKept(older.Socket));
+        Assert.Equal(1, (await Scrape.ReadAsync(metricsUrl))["raft_server_silent_connections_closed_total{cause=\"client_connections\"}"]);
+        SetLowestTtl(newer, 0);
+        await ReadUntilLineAsync(newer, "events");
+        await UntilSilentAsync(0);
+
+        Task UntilSilentAsync(int count) => Until.TrueAsync(
+            $"{count} are silent", async () => (await Scrape.ReadAsync(metricsUrl))["raft_server_silent_connections"] == count);
+    }
+
     /// <summary>With the highest <c>IP_MINTTL</c>, the kernel silently drops the socket's packets. This needs no privileges.</summary>
-    private static void Vanish(Socket client) => client.SetRawSocketOption((int)SocketOptionLevel.IP, 21, BitConverter.GetBytes(255));
+    private static void Vanish(Socket client) => SetLowestTtl(client, 255);
+
+    private static void SetLowestTtl(Socket client, int ttl) =>
+        client.SetRawSocketOption((int)SocketOptionLevel.IP, 21, BitConverter.GetBytes(ttl));
 
     /// <summary>Whether the member's kernel still has its side of the connection.</summary>
     private static bool IsKept(Socket client) => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections().Any(connection =>
@@ -74,12 +108,16 @@ public sealed class DeadClientTests
         await client.ConnectAsync(IPAddress.Loopback, new Uri(server.ClientUrl).Port, Stop);
         var request = $"POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: {Body.Length}\r\n\r\n{Body}";
         await client.SendAsync(Encoding.ASCII.GetBytes(request), Stop);
-        using var response = new StreamReader(new NetworkStream(client));
-        while (!(await response.ReadLineAsync(Stop))!.Contains("created", StringComparison.Ordinal))
-        {
-            // Skip the headers.
-        }
-
+        await ReadUntilLineAsync(client, "created");
         return client;
+    }
+
+    private static async Task ReadUntilLineAsync(Socket client, string text)
+    {
+        using var response = new StreamReader(new NetworkStream(client));
+        while (!(await response.ReadLineAsync(Stop))!.Contains(text, StringComparison.Ordinal))
+        {
+            // Skip headers and the sizes of chunks.
+        }
     }
 }

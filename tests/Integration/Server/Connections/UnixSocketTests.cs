@@ -49,9 +49,7 @@ public sealed class UnixSocketTests
         {
             var (options, _) = OptionsReader.Read([$"--listen-client-urls=unix://{path}"], static _ => null, TextWriter.Null);
 
-            using var ports = new EarlyPorts(options!, TimeProvider.System);
-
-            var error = Assert.Throws<CannotStartException>(() => ListenCheck.Ensure(options!, ports));
+            var error = Assert.Throws<CannotStartException>(() => ListenCheck.Ensure(options!));
 
             Assert.Contains("is not a socket", error.Message, StringComparison.Ordinal);
             Assert.True(File.Exists(path));

@@ -3,7 +3,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
-using Raft.Server.Connections;
 using Raft.Server.Lifecycle;
 using Raft.Server.Limits;
 using Raft.Server.Options;
@@ -29,7 +28,7 @@ internal sealed class InProcessServer : IAsyncDisposable
         using var problems = new StringWriter();
         var (options, _) = OptionsReader.Read([.. remaining, .. arguments], static _ => null, problems);
         Assert.True(options is not null, problems.ToString());
-        _app = ServerApplication.Build(change(options), ConnectionSetup.CreateListenSocket, NullLogger.Instance);
+        _app = ServerApplication.Build(change(options), NullLogger.Instance);
     }
 
     public string ClientUrl { get; } = $"http://127.0.0.1:{FreePort.Take()}";

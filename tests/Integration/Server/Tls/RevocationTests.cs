@@ -68,19 +68,7 @@ public sealed class RevocationTests : IDisposable
     [Fact]
     public async Task A_revoked_member_receives_no_further_writes_and_returns_with_a_new_certificate()
     {
-        var peerOptions = Array.FindAll(_tls.Options, option => option.StartsWith("--peer-", StringComparison.Ordinal));
-        await using var cluster = new LocalCluster(ServerProgram.Raft.With(peerOptions), size: 3);
-        foreach (var member in cluster.Members)
-        {
-            _tls.Authority.Issue(Folder, member.Name);
-            cluster.Start(member, options:
-            [
-                $"--peer-cert-file={_tls.GetPath($"{member.Name}.crt")}", $"--peer-key-file={_tls.GetPath($"{member.Name}.key")}",
-                $"--peer-crl-file={ListFile}",
-            ]);
-        }
-
-        await cluster.WaitUntilReadyAsync();
+        await using var cluster = await StartWithOwnPeerCertificatesAsync();
         var leader = await cluster.WaitForLeaderAsync();
         var revoked = cluster.Members.First(member => member != leader);
         var (healthy, cutOff) = (new KV.KVClient(cluster.GetChannel(leader)), new KV.KVClient(cluster.GetChannel(revoked)));
@@ -94,6 +82,61 @@ public sealed class RevocationTests : IDisposable
 
         _tls.Authority.Issue(Folder, revoked.Name);
         await Until.TrueAsync("it catches up", async () => (await cutOff.RangeAsync(new() { Key = Key, Serializable = true })).Count == 1);
+    }
+
+    [Fact]
+    public async Task Replacing_the_peer_certificates_and_revoking_the_old_ones_fails_no_write()
+    {
+        await using var cluster = await StartWithOwnPeerCertificatesAsync();
+        var old = cluster.Members.ConvertAll(member => Load(member.Name));
+        using var enough = new CancellationTokenSource();
+        var writes = 0;
+        var writers = Task.WhenAll(cluster.Members.SelectMany(member => Enumerable.Range(0, 4).Select(_ => WriteAsync(member))));
+        await Until.TrueAsync("the writers have begun", () => writes > 100);
+
+        cluster.Members.ForEach(member => _tls.Authority.Issue(Folder, member.Name));
+        await Until.TrueAsync("all are renewed", () => cluster.Members.TrueForAll(member => CountLines(member, "Replaced") >= 2));
+        var renewedAt = DateTime.UtcNow;
+        await Until.TrueAsync("each member has had its two seconds", () => DateTime.UtcNow - renewedAt > TimeSpan.FromSeconds(2));
+        var loads = cluster.Members.ConvertAll(member => CountLines(member, "revoked.crl"));
+        Revoke(old);
+        await Until.TrueAsync(
+            "all members have the list", () => cluster.Members.Zip(loads).All(pair => CountLines(pair.First, "revoked.crl") > pair.Second));
+        var target = writes + 2_000;
+        await Until.TrueAsync("the writes go on", () => writes > target || writers.IsCompleted);
+
+        await enough.CancelAsync();
+        await writers;
+
+        static int CountLines(LocalMember member, string text) => member.Process!.Output.AsSpan().Count(text);
+
+        async Task WriteAsync(LocalMember member)
+        {
+            var kv = new KV.KVClient(cluster.GetChannel(member));
+            while (!enough.IsCancellationRequested)
+            {
+                await kv.PutAsync(new() { Key = Key });
+                Interlocked.Increment(ref writes);
+            }
+        }
+    }
+
+    private async Task<LocalCluster> StartWithOwnPeerCertificatesAsync()
+    {
+        var peerOptions = Array.FindAll(_tls.Options, option => option.StartsWith("--peer-", StringComparison.Ordinal));
+        var cluster = new LocalCluster(ServerProgram.Raft.With(peerOptions), size: 3);
+        foreach (var member in cluster.Members)
+        {
+            _tls.Authority.Issue(Folder, member.Name);
+            cluster.Start(member, options:
+            [
+                $"--peer-cert-file={_tls.GetPath($"{member.Name}.crt")}", $"--peer-key-file={_tls.GetPath($"{member.Name}.key")}",
+                $"--peer-crl-file={ListFile}",
+            ]);
+        }
+
+        await cluster.WaitUntilReadyAsync();
+        return cluster;
     }
 
     private static async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> WatchAsync(GrpcChannel channel)
@@ -116,11 +159,13 @@ public sealed class RevocationTests : IDisposable
         DisposeHttpClient = true,
     });
 
-    private void Revoke(params string[] names)
+    private void Revoke(params string[] names) => Revoke(names.Select(Load));
+
+    private void Revoke(IEnumerable<X509Certificate2> certificates)
     {
         var list = new CertificateRevocationListBuilder();
-        foreach (var name in names)
-            list.AddEntry(Load(name));
+        foreach (var certificate in certificates)
+            list.AddEntry(certificate);
         File.WriteAllBytes(ListFile, list.Build(_tls.Authority.Certificate, 1, DateTimeOffset.UtcNow.AddDays(1), HashAlgorithmName.SHA256));
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.Extensions.Time.Testing;
+using Raft.Server.Limits;
 using Raft.Server.Limits.Reads;
 using static Raft.ServerComponents.Tests.TestLimits;
 
@@ -27,6 +28,26 @@ public sealed class FairLimiterTests
         foreach (var waiter in busy)
             (await waiter).Dispose();
         Assert.NotNull(turns.TryAcquire(caller: null, 100));
+    }
+
+    [Theory]
+    [InlineData(1, "fd00:1::beef")]
+    [InlineData(50, "fd00:2::1")]
+    [InlineData(50, "10.0.0.1")]
+    public async Task A_login_passes_the_queue_of_another_IPv6_address_or_network(int busyAddresses, string quietAddress)
+    {
+        var turns = CreateLimiter(capacity: 1, Sharing.AddressTurns);
+        var running = turns.TryAcquire(caller: null, 1)!;
+        var waiting = Enumerable.Range(0, 50).Select(i => turns.AcquireAsync(CallerAt($"fd00:1::{i % busyAddresses}"), 1, Stop).AsTask())
+            .ToList();
+        var quiet = turns.AcquireAsync(CallerAt(quietAddress), 1, Stop).AsTask();
+        waiting.Add(quiet);
+
+        running.Dispose();
+        for (Task<Permit> next; (next = await Task.WhenAny(waiting)) != quiet; waiting.Remove(next))
+            (await next).Dispose();
+
+        Assert.InRange(waiting.Count, 49, 51);
     }
 
     [Fact]

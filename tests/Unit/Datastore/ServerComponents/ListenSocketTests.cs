@@ -9,9 +9,9 @@ namespace Raft.ServerComponents.Tests;
 public sealed class ListenSocketTests
 {
     [Fact]
-    public void An_accepted_connection_probes_a_silent_client_after_30_seconds()
+    public void An_accepted_connection_probes_a_silent_client_after_30_seconds_and_does_not_give_up_before_the_timeout()
     {
-        using var listener = ConnectionSetup.CreateListenSocket(new IPEndPoint(IPAddress.Loopback, 0));
+        using var listener = ConnectionSetup.CreateListenSocket(new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromMinutes(5));
         listener.Listen();
         using var client = new TcpClient();
         client.Connect((IPEndPoint)listener.LocalEndPoint!);
@@ -20,5 +20,8 @@ public sealed class ListenSocketTests
 
         Assert.NotEqual(0, accepted.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
         Assert.Equal(30, accepted.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime));
+        var interval = (int)accepted.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval)!;
+        var probes = (int)accepted.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount)!;
+        Assert.Equal(300, interval * probes);
     }
 }

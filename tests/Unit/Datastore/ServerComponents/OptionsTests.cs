@@ -43,15 +43,16 @@ public sealed class OptionsTests : IDisposable
         Assert.Equal(expected, Read([flag]).WatchProgressNotifyInterval.TotalSeconds);
 
     [Theory]
-    [InlineData("", 300, 20)]
-    [InlineData("5m", 300, 300)]
-    [InlineData("5s", 5, 20)]
-    [InlineData("0", 0, 0)]
-    public void A_given_keepalive_timeout_is_never_cut_short_for_an_unreachable_client(string value, int ping, int dead)
+    [InlineData("", 300, 300, 20)]
+    [InlineData("5m", 300, 300, 300)]
+    [InlineData("5s", 5, 20, 20)]
+    [InlineData("0", 0, 0, 0)]
+    public void A_given_keepalive_timeout_is_never_cut_short_for_an_unreachable_client(string value, int ping, int dead, int ifNeeded)
     {
         var options = Read([], name => name == "ETCD_GRPC_KEEPALIVE_TIMEOUT" ? value : null);
 
-        Assert.Equal((ping, dead), (options.KeepAliveTimeout.TotalSeconds, options.DeadClientTimeout.TotalSeconds));
+        Assert.Equal(ping, options.KeepAliveTimeout.TotalSeconds);
+        Assert.Equal((dead, ifNeeded), (options.DeadClientTimeout.TotalSeconds, options.SilentClientTime.TotalSeconds));
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net;
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Limits;
 using Raft.Server.Options;
@@ -25,4 +26,11 @@ internal static class TestLimits
         new(new("test", protects: "", capacity, LimitUnit.Count, sharing, outcome: "", remedy: ""));
 
     public static Caller CallerOf(string user) => new(new FeatureCollection()) { User = user };
+
+    public static Caller CallerAt(string address)
+    {
+        var features = new FeatureCollection();
+        features.Set<IHttpConnectionFeature>(new HttpConnectionFeature { RemoteIpAddress = IPAddress.Parse(address) });
+        return new(features);
+    }
 }

@@ -54,10 +54,25 @@ public sealed class WaitingPlacesTests
         Assert.Equal(1, await next);
     }
 
+    [Fact]
+    public async Task A_network_with_many_addresses_gives_way_to_another_one()
+    {
+        var places = TestLimits.CreateLimiter(10, Sharing.AddressPlaces);
+        var flood = Enumerable.Range(0, 10).Select(number => WaitAsync(places, TestLimits.CallerAt($"fd00:1::{number}"))).ToList();
+
+        var quiet = Enumerable.Range(0, 4).Select(_ => WaitAsync(places, TestLimits.CallerAt("fd00:2::1"))).ToList();
+
+        await Until.TrueAsync("the flood has lost four places", () => flood.Count(static call => call.IsFaulted) == 4);
+        _release.SetResult(1);
+        Assert.Equal(4, (await Task.WhenAll(quiet)).Sum());
+    }
+
     private static async Task<Status> GetRejectionAsync(Task call) => (await Assert.ThrowsAsync<RpcException>(() => call)).Status;
 
     private Task<int> WaitAsync(FairLimiter places, string owner, long bytes = 1, CancellationToken cancellation = default) =>
-        places.HoldPlaceAsync<int>(
-            TestLimits.CallerOf(owner), bytes, LimitErrors.TooManyCalls, ended => new(_release.Task.WaitAsync(ended)), cancellation)
+        WaitAsync(places, TestLimits.CallerOf(owner), bytes, cancellation);
+
+    private Task<int> WaitAsync(FairLimiter places, Caller caller, long bytes = 1, CancellationToken cancellation = default) =>
+        places.HoldPlaceAsync<int>(caller, bytes, LimitErrors.TooManyCalls, ended => new(_release.Task.WaitAsync(ended)), cancellation)
         .AsTask();
 }
