@@ -28,7 +28,9 @@ internal sealed class DeadClientDetector(ConnectionContext connection, ServerOpt
     private readonly SilenceMeter _meter = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TimeSpan _sampledAt = Now;
-    private bool _isMarked;
+
+    /// <summary>Exists while the connection is marked as silent, and completes when that ends.</summary>
+    private volatile TaskCompletionSource? _silence;
 
     public ConnectionAccount? Account { get; } = connection.Features.Get<ConnectionAccount>();
 
@@ -47,7 +49,11 @@ internal sealed class DeadClientDetector(ConnectionContext connection, ServerOpt
             listen.Use(next => connection => new DeadClientDetector(connection, options, silent).ServeAsync(next));
     }
 
-    public void Reset() => connection.Abort(new("The client's machine has stopped responding."));
+    public void Reset()
+    {
+        connection.Abort(new("The client's machine has stopped responding."));
+        _silence?.TrySetResult();
+    }
 
     private async Task ServeAsync(ConnectionDelegate next)
     {
@@ -55,6 +61,7 @@ internal sealed class DeadClientDetector(ConnectionContext connection, ServerOpt
         try
         {
             await next(connection);
+            await OutlastSilenceAsync();
         }
         finally
         {
@@ -63,20 +70,36 @@ internal sealed class DeadClientDetector(ConnectionContext connection, ServerOpt
         }
     }
 
+    /// <summary>
+    /// Kestrel closes a connection without calls as idle, even if its last response, such as a lock, has not arrived. The kernel soon stops
+    /// retransmitting on a socket that no process holds.
+    /// </summary>
+    private async Task OutlastSilenceAsync()
+    {
+        var stopping = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
+        if (_silence is { } silence)
+            await silence.Task.WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private void Sample()
     {
         var now = Now;
-        if (now - _sampledAt < options.SilentClientTime / SamplesPerSilence || TcpState.TryRead(_socket) is not { } state)
+        if (now - _sampledAt < options.SilentClientTime / SamplesPerSilence)
             return;
 
         _sampledAt = now;
-        var silence = _meter.Add(state, now);
-        var isSilent = silence >= options.SilentClientTime;
-        if (isSilent)
+        var silence = TcpState.TryRead(_socket) is { } state ? _meter.Add(state, now) : TimeSpan.Zero;
+        if (silence >= options.SilentClientTime)
+        {
+            _silence ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
             silent.Mark(this);
-        else if (_isMarked)
+        }
+        else if (_silence is { } ended)
+        {
             silent.Unmark(this);
-        _isMarked = isSilent;
+            _silence = null;
+            ended.TrySetResult();
+        }
 
         if (silence >= options.DeadClientTimeout)
             silent.Close(this, neededBy: null);

@@ -6,7 +6,9 @@ using System.Net.Sockets;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Net.Client;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Raft.Protocol.Etcd;
 using Raft.Server.Limits;
 using static Raft.Server.Tests.Fixtures.RawHttp2Client;
@@ -82,6 +84,33 @@ public sealed class DeadClientTests
             $"{count} are silent", async () => (await Scrape.ReadAsync(metricsUrl))["raft_server_silent_connections"] == count);
     }
 
+    [Fact]
+    public async Task A_lock_that_was_granted_during_an_outage_outlasts_the_timeout_for_idle_connections()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "needs TCP_INFO");
+        await using var server = await InProcessServer.StartAsync(options => options with { SilentClientTime = Silence });
+        server.Application.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits.KeepAliveTimeout = 4 * Silence;
+        using var channel = GrpcChannel.ForAddress(server.ClientUrl);
+        var (kv, leases) = (new KV.KVClient(channel), new Lease.LeaseClient(channel));
+        await leases.LeaseGrantAsync(new() { ID = 1, TTL = 600 });
+        await leases.LeaseGrantAsync(new() { ID = 2, TTL = 600 });
+        using var holder = await PostAsync(server, "/v3/lock/lock", """{"name":"eQ==","lease":1}""");
+        await Until.TrueAsync("the lock is held", () => holder.Available > 0);
+        using var waiter = await PostAsync(server, "/v3/lock/lock", """{"name":"eQ==","lease":2}""");
+        var queue = new RangeRequest { Key = ByteString.CopyFromUtf8("y"), RangeEnd = ByteString.CopyFromUtf8("z") };
+        await Until.TrueAsync("the second client waits", async () => (await kv.RangeAsync(queue)).Count == 2);
+
+        Vanish(waiter);
+        await leases.LeaseRevokeAsync(new() { ID = 1 });
+        await Until.TrueAsync("the member closes it as idle", () => FindMemberSide(waiter)?.State != TcpState.Established);
+        using var idle = await PostAsync(server, "/v3/kv/put", """{"key":"eA=="}""");
+        await Until.TrueAsync("another one is closed as idle", () => FindMemberSide(idle)?.State != TcpState.Established);
+
+        Assert.Equal(1, server.Application.Services.GetRequiredService<CallerAccounts>().Silent.Count);
+        SetLowestTtl(waiter, 0);
+        await ReadUntilLineAsync(waiter, "\"key\"");
+    }
+
     /// <summary>With the highest <c>IP_MINTTL</c>, the kernel silently drops the socket's packets. This needs no privileges.</summary>
     private static void Vanish(Socket client) => SetLowestTtl(client, 255);
 
@@ -89,9 +118,12 @@ public sealed class DeadClientTests
         client.SetRawSocketOption((int)SocketOptionLevel.IP, 21, BitConverter.GetBytes(ttl));
 
     /// <summary>Whether the member's kernel still has its side of the connection.</summary>
-    private static bool IsKept(Socket client) => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections().Any(connection =>
-        connection.RemoteEndPoint.Port == ((IPEndPoint)client.LocalEndPoint!).Port
-        && connection.LocalEndPoint.Port == ((IPEndPoint)client.RemoteEndPoint!).Port);
+    private static bool IsKept(Socket client) => FindMemberSide(client) is not null;
+
+    private static TcpConnectionInformation? FindMemberSide(Socket client) =>
+        IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections().FirstOrDefault(connection =>
+            connection.RemoteEndPoint.Port == ((IPEndPoint)client.LocalEndPoint!).Port
+            && connection.LocalEndPoint.Port == ((IPEndPoint)client.RemoteEndPoint!).Port);
 
     private static async Task<RawHttp2Client> WatchWithGrpcAsync(InProcessServer server)
     {
@@ -103,12 +135,17 @@ public sealed class DeadClientTests
 
     private static async Task<Socket> WatchWithJsonAsync(InProcessServer server)
     {
-        const string Body = """{"create_request":{"key":"eQ=="}}""";
+        var client = await PostAsync(server, "/v3/watch", """{"create_request":{"key":"eQ=="}}""");
+        await ReadUntilLineAsync(client, "created");
+        return client;
+    }
+
+    private static async Task<Socket> PostAsync(InProcessServer server, string path, string body)
+    {
         var client = new Socket(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 16 * 1024 };
         await client.ConnectAsync(IPAddress.Loopback, new Uri(server.ClientUrl).Port, Stop);
-        var request = $"POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: {Body.Length}\r\n\r\n{Body}";
+        var request = $"POST {path} HTTP/1.1\r\nHost: a\r\nContent-Length: {body.Length}\r\n\r\n{body}";
         await client.SendAsync(Encoding.ASCII.GetBytes(request), Stop);
-        await ReadUntilLineAsync(client, "created");
         return client;
     }
 
