@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Raft.Consensus;
 
@@ -71,6 +72,11 @@ internal sealed class ConnectionRenewal : IAsyncDisposable
             await RenewAsync().ConfigureAwait(false);
             _lastError = null;
             return true;
+        }
+        catch (Exception error) when (error is SocketException or TimeoutException)
+        {
+            // The peer is unreachable, which its links report. That says nothing about the certificates.
+            return false;
         }
         catch (Exception error) when (!_stop.IsCancellationRequested)
         {
