@@ -60,7 +60,8 @@ public sealed class LosingQuorum(SampleCluster shared) : RecoveryScenario(shared
             await FollowGuideAsync();
         });
 
-        Assert.Contains("Status: true", await Sample.PluginAsync("ctl", "--", "auth", "status"), StringComparison.Ordinal);
+        Assert.Contains("root", await Sample.PluginAsync("ctl", "--", "user", "list"), StringComparison.Ordinal);
+        await Cluster.WaitAsync("authentication", status => (bool?)status["access"]?["authEnabled"] == true);
         await DiscardSampleAsync();
     }
 
