@@ -6,6 +6,7 @@ using Raft.Server;
 using Raft.Server.Administration;
 using Raft.Server.Connections;
 using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
 using Raft.Server.Options;
 using Raft.Server.Restoring;
 using Raft.Server.Snapshots;
@@ -99,6 +100,7 @@ static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessE
     var host = exit.Host = app.Services.GetRequiredService<MemberHost>();
     host.Failed = error => exit.Begin(error, hasStarted: true);
     var endpoint = app.Services.GetRequiredService<PeerEndpoint>();
+    var silent = app.Services.GetRequiredService<SilentConnections>();
     var stopping = app.Lifetime.ApplicationStopping;
     stopping.Register(() =>
     {
@@ -109,6 +111,7 @@ static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessE
         }
 
         endpoint.Close();
+        silent.ResetAll();
     });
 
     try

@@ -141,6 +141,7 @@ internal static class ServerApplication
         services.AddSingleton<SocketTransportFactory>();
         services.AddSingleton<ConnectionLimiter>();
         services.AddSingleton<IConnectionListenerFactory>(static provider => provider.GetRequiredService<ConnectionLimiter>());
+        services.AddSingleton(static provider => provider.GetRequiredService<CallerAccounts>().Silent);
         services.AddSingleton<SilentConnectionRelief>();
         services.AddHostedService(static provider => provider.GetRequiredService<SilentConnectionRelief>());
         services.AddSingleton<HandshakeTurns>();

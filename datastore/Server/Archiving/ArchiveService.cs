@@ -20,7 +20,8 @@ namespace Raft.Server.Archiving;
 
 /// <summary>Implements raft.v1.Archive. Its calls start once this member has applied all acknowledged writes.</summary>
 internal sealed class ArchiveService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, LimitTable limits, TimeProvider time) : Archive.ArchiveBase
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, LimitTable limits, SilentConnections silent, TimeProvider time)
+    : Archive.ArchiveBase
 {
     /// <summary>The minimum transfer rate. A snapshot may take one hour, plus the time that its transfer takes at this rate.</summary>
     private const long SnapshotBytesPerSecondMin = 1 << 20;
@@ -28,8 +29,9 @@ internal sealed class ArchiveService(
     private static readonly Status TooManyCalls = new(
         StatusCode.ResourceExhausted, "raftserver: too many backup calls are in progress; retry later or use another member");
 
-    private readonly FairLimiter _snapshots = new(limits.BackupSnapshots), _hashes = new(limits.BackupHashes);
-    private readonly FairLimiter _feeds = new(limits.LogStreams);
+    private readonly Slots _snapshots = new(limits.BackupSnapshots, silent, TooManyCalls);
+    private readonly Slots _hashes = new(limits.BackupHashes, silent, TooManyCalls);
+    private readonly Slots _feeds = new(limits.LogStreams, silent, TooManyCalls);
 
     public override Task Snapshot(
         ArchiveSnapshotRequest request, IServerStreamWriter<ArchiveSnapshotResponse> responseStream, ServerCallContext context) =>
@@ -98,12 +100,12 @@ internal sealed class ArchiveService(
     }
 
     /// <summary>Serves a call if it gets one of the slots.</summary>
-    private async Task RunAsync(FairLimiter? slots, ServerCallContext context, Func<ArchiveCall, Task> serveAsync)
+    private async Task RunAsync(Slots? slots, ServerCallContext context, Func<ArchiveCall, Task> serveAsync)
     {
         var stopping = host.Stopping;
         using var call = new ArchiveCall(host.Require(), time, context.CancellationToken, stopping);
         var caller = Call.Of(context).Caller;
-        using var slot = slots is null ? null : slots.TryAcquire(caller) ?? throw slots.Limit.Refuse(caller, TooManyCalls);
+        using var slot = slots is null ? null : await slots.TakeAsync(caller);
         try
         {
             await serveAsync(call);

@@ -36,8 +36,6 @@ internal sealed class DeadClientDetector(ConnectionContext connection, ServerOpt
 
     public bool IsStillSilent => TcpState.TryRead(_socket)?.SinceAcknowledged >= options.SilentClientTime;
 
-    public bool HasUnsentData => TcpState.TryRead(_socket)?.UnsentBytes > 0;
-
     public Task Ended => _ended.Task;
 
     private static TimeSpan Now => TimeSpan.FromMilliseconds(Environment.TickCount64);

@@ -61,7 +61,7 @@ internal static class ListenerConfiguration
             limiter.Apply(listen, limit, url.Scheme == "https");
             if (listener != Listeners.Peer) // the peer protocol has a shorter timeout of its own
             {
-                var silent = kestrel.ApplicationServices.GetRequiredService<CallerAccounts>().Silent;
+                var silent = kestrel.ApplicationServices.GetRequiredService<SilentConnections>();
                 DeadClientDetector.Use(listen, kestrel.ApplicationServices.GetRequiredService<ServerOptions>(), silent);
             }
 

@@ -10,9 +10,7 @@ namespace Raft.Server.Connections;
 /// <param name="Unacknowledged">Segments in flight.</param>
 /// <param name="SinceSent">Time since data was sent or retransmitted. Probes carry no data.</param>
 /// <param name="SinceAcknowledged">Time since the last acknowledgement, even if it only repeated an earlier one.</param>
-/// <param name="UnsentBytes">Data that waits behind the segments in flight, or for a window.</param>
-internal readonly record struct TcpState(
-    int Probes, uint Unacknowledged, TimeSpan SinceSent, TimeSpan SinceAcknowledged, uint UnsentBytes = 0)
+internal readonly record struct TcpState(int Probes, uint Unacknowledged, TimeSpan SinceSent, TimeSpan SinceAcknowledged)
 {
     private const int TcpInfo = 11;
 
@@ -25,7 +23,7 @@ internal readonly record struct TcpState(
     /// <summary>Returns null if the connection is closing.</summary>
     public static TcpState? TryRead(Socket socket)
     {
-        Span<byte> info = stackalloc byte[148];
+        Span<byte> info = stackalloc byte[60];
         try
         {
             socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info);
@@ -36,6 +34,6 @@ internal readonly record struct TcpState(
         }
 
         var words = MemoryMarshal.Cast<byte, uint>(info);
-        return new(info[3], words[6], TimeSpan.FromMilliseconds(words[11]), TimeSpan.FromMilliseconds(words[14]), words[36]);
+        return new(info[3], words[6], TimeSpan.FromMilliseconds(words[11]), TimeSpan.FromMilliseconds(words[14]));
     }
 }

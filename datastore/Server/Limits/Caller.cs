@@ -11,7 +11,9 @@ namespace Raft.Server.Limits;
 internal sealed class Caller(IFeatureCollection features)
 {
     private readonly IHttpConnectionFeature? _connection = features.Get<IHttpConnectionFeature>();
-    private readonly ConnectionAccount? _account = features.Get<ConnectionAccount>();
+
+    /// <summary>Null without a client connection.</summary>
+    public ConnectionAccount? Account { get; } = features.Get<ConnectionAccount>();
 
     /// <summary>Null until a token or a certificate has identified the caller.</summary>
     public string? User { get; set; }
@@ -27,7 +29,7 @@ internal sealed class Caller(IFeatureCollection features)
     /// <summary>The account of the call: its user's, or else its connection's. Null without a client connection.</summary>
     public Holder? Holder
     {
-        get => field ?? _account?.Owner;
+        get => field ?? Account?.Owner;
         set;
     }
 
@@ -40,7 +42,7 @@ internal sealed class Caller(IFeatureCollection features)
     public string Name => User ?? Host;
 
     /// <summary>The address as text.</summary>
-    public string Host => _account?.Owner.Address ?? NameOf(Address);
+    public string Host => Account?.Owner.Address ?? NameOf(Address);
 
     /// <summary>Returns the key of the caller's share of a limit.</summary>
     public CallerKey GetKey(Sharing sharing) => sharing switch

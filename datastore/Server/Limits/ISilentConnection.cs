@@ -11,9 +11,6 @@ internal interface ISilentConnection
     /// <summary>False if the client has responded since the connection was marked.</summary>
     bool IsStillSilent { get; }
 
-    /// <summary>Whether data is piling up for the client.</summary>
-    bool HasUnsentData { get; }
-
     /// <summary>Completes when the connection's calls have ended, and have released what they held.</summary>
     Task Ended { get; }
 

@@ -47,10 +47,12 @@ internal sealed class SilentConnections
     }
 
     /// <summary>Closes the oldest connection that holds some of a resource. Returns false if there is none.</summary>
-    /// <param name="needsUnsentData">Whether only a connection on which data piles up will do.</param>
-    public bool TryCloseOldest(Limit neededBy, Resource resource, bool needsUnsentData = false)
+    public bool TryCloseOldest(Limit neededBy, Resource resource) => TryCloseOldest(neededBy, account => account.Holds(resource));
+
+    /// <summary>Closes the oldest connection that is in the way. Returns false if there is none.</summary>
+    public bool TryCloseOldest(Limit neededBy, Func<ConnectionAccount, bool> isInTheWay)
     {
-        while (Count > 0 && FindOldest(resource, needsUnsentData) is { } oldest)
+        while (Count > 0 && FindOldest(isInTheWay) is { } oldest)
         {
             if (!oldest.IsStillSilent)
                 Unmark(oldest);
@@ -77,12 +79,19 @@ internal sealed class SilentConnections
     /// <summary>Waits until the latest closed connection has also released what its account does not cover, such as its watchers.</summary>
     public async ValueTask WaitForReleaseAsync() => await _closing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private ISilentConnection? FindOldest(Resource resource, bool needsUnsentData)
+    /// <summary>Call this when the member stops, which would otherwise wait for the calls of these clients.</summary>
+    public void ResetAll()
+    {
+        ISilentConnection[] connections;
+        lock (_lock)
+            connections = [.. _connections];
+        foreach (var connection in connections)
+            connection.Reset();
+    }
+
+    private ISilentConnection? FindOldest(Func<ConnectionAccount, bool> isInTheWay)
     {
         lock (_lock)
-        {
-            return _connections.FirstOrDefault(
-                connection => connection.Account?.Holds(resource) == true && (!needsUnsentData || connection.HasUnsentData));
-        }
+            return _connections.FirstOrDefault(connection => connection.Account is { } account && isInTheWay(account));
     }
 }

@@ -9,12 +9,12 @@ using Raft.Serving;
 namespace Raft.Server.Snapshots;
 
 /// <summary>Streams snapshots in etcd's format. Each export needs memory for sorting, so only a few run at a time.</summary>
-internal sealed class SnapshotExports(LimitTable limits, TimeProvider time)
+internal sealed class SnapshotExports(LimitTable limits, SilentConnections silent, TimeProvider time)
 {
     /// <summary>How long a client may stop reading. A stalled call holds a slot and prevents obsolete data from being deleted.</summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(5);
 
-    private readonly FairLimiter _slots = new(limits.SnapshotExports);
+    private readonly Slots _slots = new(limits.SnapshotExports, silent, LimitErrors.TooManyCalls);
 
     public async Task SendAsync(
         Caller caller, ConcurrentStore store, Func<StoreJob> beginJob, Func<SnapshotResponse, CancellationToken, Task> sendAsync,
@@ -22,7 +22,7 @@ internal sealed class SnapshotExports(LimitTable limits, TimeProvider time)
     {
         using var stalled = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stalled.Token);
-        using var slot = _slots.TryAcquire(caller) ?? throw _slots.Limit.Refuse(caller, LimitErrors.TooManyCalls);
+        using var slot = await _slots.TakeAsync(caller);
         using var view = store.OpenView();
         using var checksum = new SnapshotChecksum();
 

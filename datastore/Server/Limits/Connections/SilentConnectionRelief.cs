@@ -49,10 +49,6 @@ internal sealed class SilentConnectionRelief : BackgroundService
                 await _silent.WaitForReleaseAsync();
         }
 
-        var events = _limits.UnsentEventMemory;
-        while (events.Used > events.Capacity && _silent.TryCloseOldest(events, Resource.Watches, needsUnsentData: true))
-            await _silent.WaitForReleaseAsync();
-
         var refusals = _limits.WatchedKeys.Refusals;
         for (var count = _watchedKeyRefusals; count < refusals; count++)
             _silent.TryCloseOldest(_limits.WatchedKeys, Resource.Watches);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Server.Limits;
 using Raft.Server.Limits.Connections;
@@ -91,6 +93,39 @@ public sealed class SilentConnectionsTests : IDisposable
         Assert.InRange(_limits.ListParts.Capacity, wanted, wanted * 1.1);
     }
 
+    [Fact]
+    public async Task A_snapshot_takes_the_slot_of_a_silent_client_and_of_no_other()
+    {
+        var slots = new Slots(_limits.SnapshotExports, _accounts.Silent, LimitErrors.TooManyCalls);
+        var (bystander, silent, healthy, waiting) = (Connect(), Connect(), Connect(), Connect());
+        silent.Held = await slots.TakeAsync(silent.Caller);
+        healthy.Held = await slots.TakeAsync(healthy.Caller);
+        _accounts.Silent.Mark(bystander);
+        await Assert.ThrowsAsync<RpcException>(() => slots.TakeAsync(waiting.Caller).AsTask());
+
+        _accounts.Silent.Mark(silent);
+        using var slot = await slots.TakeAsync(waiting.Caller);
+
+        Assert.Equal((false, true, false), (bystander.IsReset, silent.IsReset, healthy.IsReset));
+    }
+
+    [Fact]
+    public async Task Unsent_events_close_no_connection_but_a_stop_closes_the_silent_ones()
+    {
+        var (silent, healthy) = (Connect(), Connect());
+        silent.Account!.Owner.Add(Resource.Watches, 1);
+        _accounts.Silent.Mark(silent);
+        _limits.UnsentEventMemory.Add(2 * _limits.UnsentEventMemory.Capacity);
+        await _relief.RelieveAsync();
+        Assert.False(silent.IsReset);
+
+        _accounts.Silent.ResetAll();
+
+        Assert.Equal((true, false), (silent.IsReset, healthy.IsReset));
+    }
+
+    private Connection Connect() => ConnectUpTo(1).Single();
+
     /// <summary>Each connection has its own address. Stops at the first refusal.</summary>
     private List<Connection> ConnectUpTo(int count) =>
     [
@@ -108,12 +143,18 @@ public sealed class SilentConnectionsTests : IDisposable
 
         public bool IsStillSilent { get; set; } = true;
 
-        public bool HasUnsentData => false;
-
         public bool IsReset => Ended.IsCompleted;
 
         public Task Ended => _ended.Task;
 
-        public void Reset() => _ended.SetResult();
+        public IDisposable? Held { get; set; }
+
+        public Caller Caller => new(new FeatureCollection { [typeof(ConnectionAccount)] = account });
+
+        public void Reset()
+        {
+            Held?.Dispose();
+            _ended.SetResult();
+        }
     }
 }

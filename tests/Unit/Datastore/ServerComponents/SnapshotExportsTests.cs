@@ -17,7 +17,7 @@ public sealed class SnapshotExportsTests
         var time = new FakeTimeProvider();
         using var store = new ConcurrentStore(new InMemoryOrderedStore());
         var pace = new StorePace(() => false, TestLimits.Create().StoreWork, time);
-        var exports = new SnapshotExports(TestLimits.Create(), time);
+        var exports = new SnapshotExports(TestLimits.Create(), new(), time);
         var stalled = Task.WhenAll(ExportAsync(Timeout.Infinite), ExportAsync(Timeout.Infinite));
 
         Assert.Equal(StatusCode.ResourceExhausted, (await Assert.ThrowsAsync<RpcException>(() => ExportAsync(0))).StatusCode);
