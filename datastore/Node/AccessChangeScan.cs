@@ -7,8 +7,8 @@ using Raft.Node.Requests;
 namespace Raft.Node;
 
 /// <summary>
-/// Finds out whether the entries that a member has not applied change users, roles or the authentication switch. If so, its store cannot
-/// tell who has access: these entries may have been committed long ago, because the stored commit index lags. Not thread-safe.
+/// Finds out whether the entries that a member has not applied change users, roles or the authentication switch. If so, its store does not
+/// show who has access: these entries may have been committed long ago, because the stored commit index lags. Not thread-safe.
 /// </summary>
 public sealed class AccessChangeScan(Node node)
 {

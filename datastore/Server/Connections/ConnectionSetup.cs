@@ -27,7 +27,7 @@ internal static class ConnectionSetup
     /// </summary>
     public const int MetadataCountMax = 1_000;
 
-    /// <summary>The interval of TCP's keep-alive probes, and the range of their number. Linux permits no more.</summary>
+    /// <summary>The interval of TCP's keep-alive probes, and the range of their number. Linux permits at most 127.</summary>
     private const int ProbeSeconds = 10, ProbesMin = 6, ProbesMax = 127;
 
     public static void AcceptHeadersOfEtcdClients(this KestrelServerOptions kestrel)

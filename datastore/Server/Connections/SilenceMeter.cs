@@ -16,7 +16,7 @@ internal sealed class SilenceMeter
             return TimeSpan.Zero;
         }
 
-        // The backoff can reach two minutes, and one lost packet is no silence.
+        // The backoff can reach two minutes, so one lost packet must not count as silence.
         var hasRetried = state.Probes > 1 || state.SinceSent < waited;
         return hasRetried ? waited : TimeSpan.Zero;
     }
