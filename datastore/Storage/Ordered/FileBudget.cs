@@ -5,6 +5,10 @@ using Raft.Storage.Rocks;
 namespace Raft.Storage.Ordered;
 
 /// <summary>Limits how fast RocksDB takes disk space. Thread-safe.</summary>
+/// <remarks>
+/// Each database needs its own. After a flush has found no space, RocksDB polls the free space in the directory of the budget's first
+/// database. If a snapshot had replaced that directory, the store would never resume.
+/// </remarks>
 internal sealed class FileBudget : IDisposable
 {
     private const ulong Unreachable = 1UL << 60;

@@ -19,16 +19,19 @@ internal sealed class Generation
     private (long? FileBytes, nint? ValueFamily, bool Compresses)? _shape;
     private volatile MeasuredValues? _values;
 
-    private Generation(RocksDatabase database, string path, StoreDamage damage)
+    private Generation(RocksDatabase database, FileBudget files, string path, StoreDamage damage)
     {
         _damage = damage;
         Database = database;
+        Files = files;
         Path = path;
         Purge = new(database);
         WasCompressed = MeasureValues().IsCompressed;
     }
 
     public RocksDatabase Database { get; }
+
+    public FileBudget Files { get; }
 
     public string Path { get; }
 
@@ -43,8 +46,10 @@ internal sealed class Generation
     /// <exception cref="StoreException">RocksDB cannot open the files.</exception>
     public static Generation Open(string path, RocksSettings settings, SpaceWait? spaceWait, StoreDamage damage, bool create)
     {
+        FileBudget? files = new(settings.Keys);
         try
         {
+            files.LimitMerges(spaceWait is null ? long.MaxValue : 0);
             settings.SetCreate(create);
             var database = RocksDatabase.Open(path, settings.Keys, settings.Values, merged: settings.Trash.Add);
             database.SpaceWait = spaceWait;
@@ -53,7 +58,9 @@ internal sealed class Generation
                 DividedRanges.DivideExisting(database);
             }
 
-            return new(database, path, damage);
+            var generation = new Generation(database, files, path, damage);
+            files = null; // the generation owns it now
+            return generation;
         }
         catch (RocksException error) when (error.IsNewerFormat)
         {
@@ -71,6 +78,10 @@ internal sealed class Generation
                 IsIncomplete = !create && (error.Message.Contains("does not exist", StringComparison.Ordinal)
                     || error.Message.Contains("No such file", StringComparison.Ordinal)),
             };
+        }
+        finally
+        {
+            files?.Dispose();
         }
     }
 
@@ -102,6 +113,7 @@ internal sealed class Generation
         }
 
         Database.Dispose();
+        Files.Dispose();
         if (_isObsolete)
         {
             ObsoleteFolder.Delete(Path);

@@ -78,7 +78,6 @@ internal sealed class RocksSettings : IDisposable
             // Small levels and merges limit the space of deleted values, and the space that a merge needs.
             $"{Stalls};write_buffer_size={options.WriteBufferBytes / 2};level0_file_num_compaction_trigger=4;"
             + "max_bytes_for_level_base=67108864;target_file_size_base=33554432;max_compaction_bytes=268435456");
-        Files = new(Keys);
         SetCache(Keys, options.BlockCacheBytes);
         Configure(
             Keys,
@@ -110,8 +109,6 @@ internal sealed class RocksSettings : IDisposable
 
     /// <summary>The options of the column family of large values.</summary>
     public nint Values { get; } = NativeRocks.CreateOptions();
-
-    public FileBudget Files { get; }
 
     public Trash Trash { get; } = new(TimeProvider.System);
 
@@ -148,7 +145,6 @@ internal sealed class RocksSettings : IDisposable
     {
         NativeRocks.DestroyOptions(Keys);
         NativeRocks.DestroyOptions(Values);
-        Files.Dispose();
         Trash.Spread(spreads: false);
     }
 

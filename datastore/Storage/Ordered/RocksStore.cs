@@ -115,6 +115,9 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     public bool HasOversizedFiles =>
         Volatile.Read(ref _current).FileBytes is { } bytes && TableFiles.Any(file => file.Length > 4 * bytes);
 
+    /// <summary>The last merge that <see cref="Fit"/> has started. Like a view, it keeps the database open until it completes.</summary>
+    internal Task LastPurge => _purge;
+
     private StoreBytes Size
     {
         get
@@ -174,7 +177,6 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
 
         var settings = new RocksSettings(options);
-        settings.Files.LimitMerges(options.SpaceWait is null ? long.MaxValue : 0);
         var damage = new StoreDamage(path);
         var current = Generation.Open(Path.Combine(path, name), settings, options.SpaceWait, damage, create: isNew);
         damage.Recheck(current.Database);
@@ -315,7 +317,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         {
             _mayRunOut = fit.MayRunOut;
             generation.Shape(_settings, fit.FileBytes, _compresses || generation.WasCompressed);
-            _settings.Files.LimitMerges(fit.MergeBytes);
+            generation.Files.LimitMerges(fit.MergeBytes);
             _settings.Trash.Spread(fit.SpreadsDeletions);
             if (_purge.IsCompleted && generation.Purge.IsMergeDue)
             {

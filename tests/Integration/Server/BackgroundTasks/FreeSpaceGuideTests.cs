@@ -155,6 +155,43 @@ public sealed partial class FreeSpaceGuideTests
         }
     }
 
+    [Fact]
+    public async Task A_member_that_has_installed_a_snapshot_continues_after_a_flush_has_found_no_space()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a file system needs root");
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var volume = Path.Combine(cluster.Folder, "learner");
+        await ShellAsync($"mkdir -p '{volume}'; mount -t tmpfs -o size=128m,mode=700 tmpfs '{volume}'");
+        try
+        {
+            var member = await cluster.AddLearnerAsync();
+            var (leader, own) = (new KV.KVClient(cluster.GetChannel(cluster.Members[0])), new KV.KVClient(cluster.GetChannel(member)));
+            await Until.TrueAsync(
+                "a snapshot has replaced the first store",
+                () => Directory.GetDirectories(Path.Combine(volume, "store")) is [var only] && only.EndsWith('2'));
+            var maintenance = new Maintenance.MaintenanceClient(cluster.GetChannel(member));
+            var promotion = new MemberPromoteRequest { ID = (await maintenance.StatusAsync(new())).Header.MemberId };
+            var members = new Cluster.ClusterClient(cluster.GetChannel(cluster.Members[0]));
+            await LocalCluster.WaitUntilAsync("it is a voter", member, async () => await members.MemberPromoteAsync(promotion) is not null);
+            var read = new RangeRequest { Key = ByteString.CopyFromUtf8("unflushed"), Serializable = true };
+            await leader.PutAsync(new() { Key = read.Key });
+            await Until.TrueAsync("the member has the key", async () => (await own.RangeAsync(read)).Count == 1);
+            var filler = Path.Combine(volume, "filler");
+            await ShellAsync($"cat /dev/zero > '{filler}' || true");
+
+            var flush = maintenance.DefragmentAsync(new()).ResponseAsync;
+            Assert.Contains("No space left", (await Assert.ThrowsAsync<RpcException>(() => flush)).Status.Detail);
+            File.Delete(filler);
+
+            await leader.DeleteRangeAsync(new() { Key = read.Key });
+            await Until.TrueAsync("the member applies the deletion", async () => (await own.RangeAsync(read)).Count == 0);
+        }
+        finally
+        {
+            await ShellAsync($"umount --lazy '{volume}'");
+        }
+    }
+
     /// <summary>Each file's dictionary covers its own values. A merged file has only one dictionary, so it is much larger.</summary>
     [Fact]
     public async Task Compressed_data_may_exceed_the_volume_and_a_merge_that_expands_it_loses_nothing()

@@ -44,11 +44,12 @@ public sealed class RangeDeletionCostTests : IDisposable
     {
         (await FillAsync(keyspace)).Dispose();
         using (var settings = new RocksSettings(new()))
+        using (var budget = new FileBudget(settings.Keys))
         using (var database = RocksDatabase.Open(Directory.GetDirectories(_folder.Sub("store")).Single(), settings.Keys, settings.Values))
         using (var batch = new WriteBatch())
         {
             var family = database.ValueFamily ?? database.DefaultFamily;
-            settings.Files.LimitMerges(FullVolume.MergeBytes);
+            budget.LimitMerges(FullVolume.MergeBytes);
             settings.Shape(database, FullVolume.FileBytes, compresses: false);
             batch.DeleteRange(family, Key(keyspace, Keys / 4), Key(keyspace, Keys / 4 * 3));
             database.Write(batch);
@@ -92,7 +93,10 @@ public sealed class RangeDeletionCostTests : IDisposable
         }
 
         using (files)
+        {
             await Until.TrueAsync("the keys have been purged", () => Scan() == 0);
+            await files.LastPurge;
+        }
 
         long Scan()
         {
