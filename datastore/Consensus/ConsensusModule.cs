@@ -223,8 +223,12 @@ public sealed class ConsensusModule
     /// Requests a linearizable read. The context is returned in <see cref="Output.ReleasedReads"/> or
     /// <see cref="Output.DroppedReads"/>.
     /// </summary>
+    /// <param name="confirmation">For a follower's request, the result of its <see cref="ConfirmLeader"/>.</param>
     /// <returns>False if this member is not the leader, in which case the context never appears in an output.</returns>
-    public bool RequestRead(ulong context) => ReadIndex.Request(_raft, context);
+    public bool RequestRead(ulong context, ReadConfirmation? confirmation = null) => ReadIndex.Request(_raft, context, confirmation);
+
+    /// <summary>Confirms the leader for the reads that have arrived at this member so far. No later read may join their request.</summary>
+    public ReadConfirmation ConfirmLeader() => new(Id, Term);
 
     /// <summary>Starts a leadership transfer to another voter.</summary>
     public TransferResult TransferLeadership(MemberId target) => LeadershipTransfer.Start(_raft, target);

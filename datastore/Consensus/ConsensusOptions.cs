@@ -34,8 +34,11 @@ public sealed record ConsensusOptions
     /// <summary>Maximum total size of the append requests in flight to one member, in bytes. The last request may exceed it.</summary>
     public long AppendBytesInFlightMax { get; init; } = 32 * 1024 * 1024;
 
-    /// <summary>Maximum number of ReadIndex rounds in flight. Further reads wait and share the next round.</summary>
-    public int ReadRoundsInFlightMax { get; init; } = 1;
+    /// <summary>
+    /// Maximum number of ReadIndex rounds in flight. Further reads wait and share the next round. With one round, concurrent reads take
+    /// two round trips; with eight or more, a busy member spends noticeably more CPU time on them.
+    /// </summary>
+    public int ReadRoundsInFlightMax { get; init; } = 4;
 
     /// <summary>Maximum total size of the committed entries in one output, in bytes. A single entry may exceed this limit.</summary>
     public int CommittedBytesMax { get; init; } = 4 * 1024 * 1024;

@@ -111,6 +111,23 @@ internal class ConsensusRules
     /// <summary>Returns a new round number, so that a delayed response to an earlier round cannot confirm a later round.</summary>
     public virtual ulong NextReadRound(ulong round) => round + 1;
 
+    // ---- A follower's request as its confirmation (not in the thesis; see Rules/ReadIndex.cs) ----
+
+    /// <summary>Whether the term in a request confirms this leader. A sender in a later term may have elected another.</summary>
+    public virtual bool ConfirmsTerm(Term senderTerm, Term currentTerm) => senderTerm == currentTerm;
+
+    /// <summary>Whether a member's request counts. An election needs no learner, so a learner's term proves nothing.</summary>
+    public virtual bool CanConfirm(Configuration configuration, MemberId sender) => CountsInQuorum(configuration, sender);
+
+    /// <summary>Whether the leader and one other voter are a quorum. Otherwise, the other voters can elect a leader without them.</summary>
+    public virtual bool IsPairQuorum(int voters) => QuorumSize(voters) <= 2;
+
+    /// <summary>Whether the leader may respond to a confirmed request at once. As for a round, it must know the commit index.</summary>
+    public virtual bool CanReadAtOnce(Term committedTerm, Term currentTerm) => CanRead(committedTerm, currentTerm);
+
+    /// <summary>The reads that a request confirms: only its own. The waiting reads may have arrived after the request was sent.</summary>
+    public virtual IReadOnlyList<ulong> ConfirmedReads(ulong request, IEnumerable<ulong> waiting) => [request];
+
     // ---- Membership changes (thesis, chapter 4) ----
 
     /// <summary>
@@ -131,6 +148,12 @@ internal class ConsensusRules
     /// current ones. Its own removal cannot take effect without a leader, so the member does not wait for that.
     /// </summary>
     public virtual bool DelaysCampaign(ConfigurationChange change, MemberId member) => !(change.IsRemoval && change.Member == member);
+
+    /// <summary>
+    /// Whether a campaign may continue after a change has taken effect. A removed member has counted its own vote, which the remaining
+    /// voters' quorum does not include.
+    /// </summary>
+    public virtual bool CanKeepCampaigning(Configuration configuration, MemberId member) => CountsInQuorum(configuration, member);
 
     /// <summary>
     /// Whether a member would still know after a crash that a change is committed. Otherwise, it could revert to the old configuration and

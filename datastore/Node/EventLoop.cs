@@ -42,6 +42,7 @@ internal sealed class EventLoop
     private readonly LogCompactor _logCompactor;
     private readonly SnapshotInstaller _snapshotInstaller;
     private readonly Outbox _outbox;
+    private readonly Queue<PendingCall<bool>> _awaitingStatus = new();
 
     private NodeStatus _status;
     private MemberId _lastLeader;
@@ -227,7 +228,12 @@ internal sealed class EventLoop
         if (output.Committed.Count > 0)
             _applyQueue.Add(output.Committed, afterWrite: HasObservers ? 0 : output.PersistSequence);
         foreach (var read in output.ReleasedReads)
-            Reads.CompleteRound(read);
+        {
+            var awaitsCommit = Reads.CompleteRound(read);
+            if (awaitsCommit)
+                CommitBatching.SendNow();
+        }
+
         foreach (var context in output.DroppedReads)
             Reads.DropRound(context);
         CompleteAppliedRequests();
@@ -258,6 +264,8 @@ internal sealed class EventLoop
         HistoryCompaction.RunStep();
         Consensus.IsBacklogged = _applyQueue.IsBacklogged;
         Volatile.Write(ref _status, CreateStatus());
+        while (_awaitingStatus.TryDequeue(out var waiting))
+            waiting.Complete(true);
     }
 
     // ---- Inputs and events ----
@@ -314,6 +322,9 @@ internal sealed class EventLoop
             ProcessOutput(snapshot.Data);
         }
     }
+
+    /// <summary>Completes once <see cref="Status"/> reflects all that the event loop has done before this call.</summary>
+    public Task WaitForStatusAsync() => Inbox.CallAsync<bool>(_awaitingStatus.Enqueue);
 
     /// <inheritdoc cref="Node.DrainAsync"/>
     public Task DrainAsync() => Inbox.CallAsync<bool>(call => _drain = (call, _clock.Now + _drainTicks));

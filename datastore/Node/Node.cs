@@ -147,7 +147,8 @@ public sealed class Node
 
     /// <summary>Returns the index that a follower has to apply before it serves a linearizable read.</summary>
     /// <exception cref="RequestRejectedException">This member is not the leader.</exception>
-    public Task<LogIndex> ReadIndexAsync() => _loop.Reads.WaitAsync(isFromPeer: true);
+    public Task<LogIndex> ReadIndexAsync(ReadConfirmation? confirmation = null) =>
+        _loop.Reads.WaitAsync(isFromPeer: true, confirmation: confirmation);
 
     // ---- Client requests ----
 
@@ -180,9 +181,7 @@ public sealed class Node
     public async Task CatchUpAsync()
     {
         await _loop.Reads.WaitWithoutTimeoutAsync().ConfigureAwait(false);
-
-        // The status is published at the end of the iteration that has completed the read.
-        await _loop.Inbox.CallAsync<bool>(static call => call.Complete(true)).ConfigureAwait(false);
+        await _loop.WaitForStatusAsync().ConfigureAwait(false);
     }
 
     /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist.</summary>

@@ -53,7 +53,7 @@ public interface IPeerInbox
 
     /// <summary>Returns the index that a linearizable read on a follower must wait for.</summary>
     /// <exception cref="RequestRejectedException">This member is not the leader.</exception>
-    Task<LogIndex> ReadIndexAsync(CancellationToken cancellation);
+    Task<LogIndex> ReadIndexAsync(ReadConfirmation? confirmation, CancellationToken cancellation);
 
     /// <summary>Returns a hash of this member's data. Hashing can take minutes.</summary>
     Task<StateHashResponse> StateHashAsync(StateHashRequest request, CancellationToken cancellation);

@@ -71,7 +71,8 @@ public sealed class NodeInbox(
     public Task<ForwardResponse> ForwardAsync(ForwardRequest request, CancellationToken cancellation) =>
         RequireNode().HandleForwardedAsync(request);
 
-    public Task<LogIndex> ReadIndexAsync(CancellationToken cancellation) => RequireNode().ReadIndexAsync();
+    public Task<LogIndex> ReadIndexAsync(ReadConfirmation? confirmation, CancellationToken cancellation) =>
+        RequireNode().ReadIndexAsync(confirmation);
 
     public Task<StateHashResponse> StateHashAsync(StateHashRequest request, CancellationToken cancellation) =>
         Hash?.Invoke(request, cancellation) ?? throw new InvalidOperationException("the member is starting");

@@ -27,7 +27,7 @@ namespace Raft.Transport;
 /// transport.Update(peerUrls); // connects in the background
 ///
 /// transport.Send([heartbeat]); // does not block; the message may be lost
-/// var readIndex = await transport.ReadIndexAsync(leader.Id, cancellation);
+/// var readIndex = await transport.ReadIndexAsync(leader.Id, term, cancellation);
 /// </code>
 /// </example>
 public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
@@ -97,12 +97,12 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
     public async Task<ForwardResponse> ForwardAsync(MemberId leader, ForwardRequest request, CancellationToken cancellation) =>
         (await SendRequestAsync(leader, new() { Forward = request }).WaitAsync(cancellation).ConfigureAwait(false)).Forward;
 
-    public async Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation)
+    public async Task<LogIndex> ReadIndexAsync(MemberId leader, Term term, CancellationToken cancellation)
     {
         try
         {
-            var response = await SendRequestAsync(leader, new() { ReadIndex = new() }).WaitAsync(_options.CallTimeout, cancellation)
-                .ConfigureAwait(false);
+            var request = new PeerRequest { ReadIndex = new() { Term = term.Value } };
+            var response = await SendRequestAsync(leader, request).WaitAsync(_options.CallTimeout, cancellation).ConfigureAwait(false);
             return new(response.ReadIndex.Index);
         }
         catch (Exception error) when (error is not ForwardingException { IsDefiniteError: true } and not OperationCanceledException)

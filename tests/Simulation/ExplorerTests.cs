@@ -15,7 +15,7 @@ public sealed class ExplorerTests : IDisposable
 
     public static TheoryData<string> Situations => [.. Situation.All.Select(situation => situation.Name)];
 
-    public static TheoryData<string> Mutations => [.. RarelyHarmfulRules.All.Select(rule => rule.Id)];
+    public static TheoryData<string> Mutations => [.. BrokenRules.Checked.Select(rule => rule.Id)];
 
     public void Dispose() => _pages.Delete(recursive: true);
 

@@ -77,6 +77,9 @@ internal static class Membership
         raft.Configure(raft.Configuration.Apply(change));
         if (raft.LeaderState is not { } leader)
         {
+            if (raft.Role != Role.Follower && !raft.Rules.CanKeepCampaigning(raft.Configuration, raft.Id))
+                raft.BecomeFollower(raft.CurrentTerm, MemberId.None);
+
             // Report the durable commit index, because the leader may be waiting for it. Round 0 does not confirm any reads.
             if (raft.LeaderId != MemberId.None)
                 Heartbeats.Respond(raft, raft.LeaderId, readRound: 0);

@@ -9,17 +9,28 @@ namespace Raft.Consensus.Rules;
 /// round of heartbeats that it is still the leader, and serves the read once that index is applied.
 /// </summary>
 /// <remarks>
+/// <para>
 /// All reads that are pending when the caller takes the output share a round. The number of rounds in flight is limited, so a busy leader
 /// serves more reads per round instead of sending more heartbeats. If a round's heartbeats are lost, the responses to the next regular
 /// heartbeats confirm the round.
+/// </para>
+/// <para>
+/// A follower's request can replace the round (not in the thesis). A round shows that a quorum was still in the leader's term after the
+/// reads had arrived. None of these voters had then voted in a later term, so no later leader had committed anything. A follower that
+/// sends its term after its reads have arrived shows the same about itself. If it and the leader are a quorum, no heartbeats are needed.
+/// The request may have been delayed, so it proves nothing for other reads.
+/// </para>
 /// </remarks>
 internal static class ReadIndex
 {
-    public static bool Request(RaftState raft, ulong context)
+    public static bool Request(RaftState raft, ulong context, ReadConfirmation? confirmation)
     {
         if (raft.LeaderState is not { } leader)
             return false;
-        leader.Reads.Add(context);
+        if (confirmation is { } given && ReplacesRound(raft, given))
+            Release(raft, raft.Rules.ConfirmedReads(context, leader.Reads.All), readIndex: raft.CommitIndex);
+        else
+            leader.Reads.Add(context);
         return true;
     }
 
@@ -76,6 +87,13 @@ internal static class ReadIndex
         while (leader.Reads.TryComplete(confirmed, out var round))
             Release(raft, round.Reads, round.ReadIndex);
     }
+
+    private static bool ReplacesRound(RaftState raft, ReadConfirmation confirmation) =>
+        confirmation.Sender != raft.Id
+        && raft.Rules.ConfirmsTerm(confirmation.Term, raft.CurrentTerm)
+        && raft.Rules.CanConfirm(raft.Configuration, confirmation.Sender)
+        && raft.Rules.IsPairQuorum(raft.Configuration.Voters.Count)
+        && raft.Rules.CanReadAtOnce(raft.Log.TermAt(raft.CommitIndex), raft.CurrentTerm);
 
     private static void Release(RaftState raft, IReadOnlyList<ulong> reads, LogIndex readIndex)
     {

@@ -13,8 +13,9 @@ public interface IForwarder
     Task<ForwardResponse> ForwardAsync(MemberId leader, ForwardRequest request, CancellationToken cancellation);
 
     /// <summary>Returns the read index for a linearizable read (Raft thesis, §6.4).</summary>
+    /// <param name="term">The term of this member's <see cref="ReadConfirmation"/>, or zero if the leader must ask a quorum.</param>
     /// <exception cref="ForwardingException">The leader did not respond.</exception>
-    Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation);
+    Task<LogIndex> ReadIndexAsync(MemberId leader, Term term, CancellationToken cancellation);
 
     /// <summary>
     /// Returns true once the leader has sent any response on each connection that the other methods use, or false if a connection fails.

@@ -15,6 +15,9 @@ internal sealed class PendingRead(
     /// </summary>
     public bool IsFromPeer { get; init; }
 
+    /// <summary>The confirmation in a follower's request, if any.</summary>
+    public ReadConfirmation? Confirmation { get; init; }
+
     public ICaller? Caller { get; init; }
 
     public override void Process() => process(this);

@@ -9,7 +9,8 @@ namespace Raft.Node.Requests;
 /// <summary>
 /// Implements linearizable reads (Raft thesis, §6.4). A read first obtains a read index: the leader confirms its leadership with a
 /// ReadIndex round, and a follower requests the index from the leader. The read then waits until this member has applied that index. All
-/// reads that arrive in the same event loop iteration share one round or one request.
+/// reads that arrive in the same event loop iteration share one round or one request. A request carries the follower's confirmation,
+/// which can save the leader its round.
 /// </summary>
 internal sealed class ReadBarrier
 {
@@ -26,6 +27,9 @@ internal sealed class ReadBarrier
     /// <summary>The leader's ReadIndex rounds in flight.</summary>
     private readonly Dictionary<ulong, List<PendingRead>> _rounds = [];
 
+    /// <summary>A follower's ReadIndex requests in flight, oldest first. They have the same limit as the leader's rounds.</summary>
+    private readonly List<IndexRequest> _requests = [];
+
     /// <summary>Reads that are waiting for their read index to be applied, ordered by that index.</summary>
     private readonly PriorityQueue<(List<PendingRead> Reads, LogIndex Index), ulong> _awaitingApply = new();
 
@@ -33,10 +37,6 @@ internal sealed class ReadBarrier
     private List<PendingRead> _pending = [];
 
     private ulong _lastRound;
-
-    // A follower keeps one ReadIndex request in flight. After a leader change, it asks the new leader without waiting for the previous
-    // leader's response, which may never come.
-    private (MemberId Leader, List<PendingRead> Reads)? _request;
     private bool _isBackingOff;
 
     public ReadBarrier(NodeOptions options, ConsensusModule consensus, IForwarder forwarder, Inbox inbox, RequestIntake intake)
@@ -51,17 +51,22 @@ internal sealed class ReadBarrier
     /// <inheritdoc cref="NodeCounters.SlowReadIndexes"/>
     public long SlowBatches { get; private set; }
 
+    private bool CanSendRequest =>
+        _consensus.Leader != MemberId.None && _requests.Count < _options.Consensus.ReadRoundsInFlightMax && !_isBackingOff;
+
     /// <summary>Requests a read index and waits until it is applied. Runs on the caller's thread.</summary>
     /// <param name="isFromPeer">
     /// Whether the request came from a follower. Such a request is rejected unless this member is the leader, and does not wait for the
     /// index to be applied here.
     /// </param>
     /// <param name="caller">If it leaves, the read is rejected at the next tick.</param>
-    public Task<LogIndex> WaitAsync(bool isFromPeer, ICaller? caller = null)
+    /// <param name="confirmation">The confirmation in a follower's request.</param>
+    public Task<LogIndex> WaitAsync(bool isFromPeer, ICaller? caller = null, ReadConfirmation? confirmation = null)
     {
         var read = new PendingRead(_process, _options.CompletionOptions, _intake.Limiter, _intake.NextDeadline)
         {
             IsFromPeer = isFromPeer,
+            Confirmation = confirmation,
             Caller = caller,
         };
         return _intake.Submit(read).Response;
@@ -82,7 +87,7 @@ internal sealed class ReadBarrier
     public void Tick()
     {
         _isBackingOff = false;
-        List<PendingRead>[] withoutIndex = [.. _rounds.Values, _pending, _request?.Reads ?? []];
+        List<PendingRead>[] withoutIndex = [.. _rounds.Values, _pending, .. _requests.Select(static request => request.Reads)];
         SlowBatches += withoutIndex.Count(reads => reads.Exists(HasJustBecomeSlow));
         var waiting = withoutIndex.Concat(_awaitingApply.UnorderedItems.Select(static item => item.Element.Reads));
         foreach (var read in waiting.SelectMany(static reads => reads).Where(static read => !read.IsCompleted).ToList())
@@ -99,35 +104,32 @@ internal sealed class ReadBarrier
     /// </summary>
     public void StartRound()
     {
-        if (_request is { } request && _consensus.Leader != request.Leader && _consensus.Leader != MemberId.None)
-        {
-            _request = null;
-            Retry(request.Reads);
-        }
-
+        RetryRequestsToFormerLeader();
         if (_pending.Count == 0)
             return;
 
         if (_consensus.Role == Role.Leader)
         {
-            _consensus.RequestRead(++_lastRound);
-            _rounds.Add(_lastRound, TakePending());
+            RequestRound(TakePending(), confirmation: null);
         }
-        else if (_consensus.Leader != MemberId.None && _request is null && !_isBackingOff)
+        else if (CanSendRequest)
         {
-            _request = (_consensus.Leader, TakePending());
-            _ = RequestIndexAsync(_consensus.Leader, _request.Value.Reads);
+            var request = new IndexRequest(_consensus.Leader, TakePending());
+            _requests.Add(request);
+            _ = RequestIndexAsync(request, _consensus.ConfirmLeader());
         }
     }
 
     /// <summary>Handles a round that a quorum has confirmed.</summary>
-    public void CompleteRound(ReleasedRead round)
+    /// <returns>Whether the reads are a follower's request with a confirmation. No heartbeat may have brought it the index.</returns>
+    public bool CompleteRound(ReleasedRead round)
     {
         if (!_rounds.Remove(round.Context, out var reads))
-            return;
+            return false;
         foreach (var read in reads.Where(static read => read.IsFromPeer))
             read.Complete(round.Index);
         _awaitingApply.Enqueue((reads, round.Index), round.Index.Value);
+        return reads is [{ Confirmation: not null }];
     }
 
     /// <summary>Handles a round that failed because this member lost leadership. The reads are retried with the next leader.</summary>
@@ -162,41 +164,59 @@ internal sealed class ReadBarrier
         Count++;
         if (read.IsFromPeer && _consensus.Role != Role.Leader)
             read.Reject(NodeError.NotLeader);
+        else if (read.Confirmation is { } confirmation)
+            RequestRound([read], confirmation);
         else
             _pending.Add(read);
     }
 
-    private async Task RequestIndexAsync(MemberId leader, List<PendingRead> reads)
+    private void RequestRound(List<PendingRead> reads, ReadConfirmation? confirmation)
+    {
+        _lastRound++;
+        _consensus.RequestRead(_lastRound, confirmation);
+        _rounds.Add(_lastRound, reads);
+    }
+
+    /// <summary>A former leader's response may never come, so the reads do not wait for it.</summary>
+    private void RetryRequestsToFormerLeader()
+    {
+        if (_consensus.Leader == MemberId.None)
+            return;
+        while (_requests is [var oldest, ..] && oldest.Leader != _consensus.Leader)
+        {
+            _requests.RemoveAt(0);
+            Retry(oldest.Reads);
+        }
+    }
+
+    private async Task RequestIndexAsync(IndexRequest request, ReadConfirmation confirmation)
     {
         LogIndex? index = null;
         try
         {
-            index = await _forwarder.ReadIndexAsync(leader, CancellationToken.None).ConfigureAwait(false);
+            index = await _forwarder.ReadIndexAsync(request.Leader, confirmation.Term, CancellationToken.None).ConfigureAwait(false);
         }
         finally
         {
             // Reads are idempotent, so they are retried after any error.
-            _inbox.Post(() => HandleIndex(reads, index));
+            _inbox.Post(() => HandleIndex(request, index));
         }
     }
 
-    /// <param name="reads">The reads that share the request.</param>
     /// <param name="index">The read index, or null if the request failed.</param>
-    private void HandleIndex(List<PendingRead> reads, LogIndex? index)
+    private void HandleIndex(IndexRequest request, LogIndex? index)
     {
-        if (reads != _request?.Reads)
+        if (!_requests.Remove(request))
             return;
-
-        _request = null;
 
         if (index is { } readIndex)
         {
-            _awaitingApply.Enqueue((reads, readIndex), readIndex.Value);
+            _awaitingApply.Enqueue((request.Reads, readIndex), readIndex.Value);
             return;
         }
 
         _isBackingOff = true;
-        Retry(reads);
+        Retry(request.Reads);
     }
 
     private void Retry(List<PendingRead> reads)
@@ -216,4 +236,7 @@ internal sealed class ReadBarrier
         _pending = [];
         return reads;
     }
+
+    /// <param name="Reads">The reads that had arrived when the request was sent. Later reads need another request.</param>
+    private sealed record IndexRequest(MemberId Leader, List<PendingRead> Reads);
 }

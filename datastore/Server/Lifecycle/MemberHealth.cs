@@ -72,12 +72,13 @@ internal sealed class MemberHealth(Node.Node node, NodeLoop loop, IForwarder pee
             return status.HasHealthyLeader;
         }
 
-        // The status is as old as the blockage. Only a working leader with a quorum can confirm a read.
+        // The status is as old as the blockage. Only a working leader with a quorum can confirm a read. This member sends no
+        // term, because it must not count towards that quorum.
         foreach (var voter in status.Configuration.Voters.Remove(status.Id))
         {
             try
             {
-                await peers.ReadIndexAsync(voter, stop);
+                await peers.ReadIndexAsync(voter, Term.Zero, stop);
                 return true;
             }
             catch (ForwardingException)

@@ -139,6 +139,9 @@ internal sealed record RunSettings
     /// <summary>The time after which a request to another member fails without a response.</summary>
     public int CallTimeoutMilliseconds { get; init; } = 3_000;
 
+    /// <summary>Whether requests for a read index are steered to leaders that have been replaced.</summary>
+    public bool HasStaleLeaders { get; init; }
+
     public StoreSizes StoreSizes { get; init; } = StoreSizes.Default;
 
     public int ListPartBytes { get; init; } = ListPart.BytesMax;
@@ -200,6 +203,10 @@ internal sealed record RunSettings
     /// <summary>Returns these settings with many planned transfers. Amid other faults, few leases would live to see one.</summary>
     public RunSettings WithFrequentTransfers() =>
         WithoutFaults() with { Voters = 3, ChangeChance = 0, TransferChance = 1_000, LeaseHolders = 6 };
+
+    /// <summary>Returns these settings for the <c>StaleLeaderNemesis</c>. Other faults would disturb its timing.</summary>
+    public RunSettings WithStaleLeaders(SeededRandom random) =>
+        WithoutFaults() with { Voters = random.Pick([3, 3, 5]), ChangeChance = 200, TransferChance = 200, HasStaleLeaders = true };
 
     public static RunSettings Draw(SeededRandom random)
     {

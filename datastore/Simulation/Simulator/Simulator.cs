@@ -91,7 +91,12 @@ internal sealed class Simulator : ISimulator
     {
         var forked = random.Fork();
         var settings = RunSettings.Draw(forked).WithSmallSizes(forked);
-        return seed % 16 == 15 ? settings.WithFrequentTransfers() : settings;
+        return (seed % 16) switch
+        {
+            13 => settings.WithStaleLeaders(forked),
+            15 => settings.WithFrequentTransfers(),
+            _ => settings,
+        };
     }
 
     /// <summary>Runs the seed until the cluster has recovered.</summary>
@@ -100,6 +105,8 @@ internal sealed class Simulator : ISimulator
     {
         _nemesis.Begin();
         _membershipNemesis.Begin();
+        if (_cluster.Settings.HasStaleLeaders)
+            new StaleLeaderNemesis(_cluster, _random.Fork()).Begin();
         _clients.ForEach(static client => client.Begin());
         _watchers.ForEach(static watcher => watcher.Begin());
         _holders.ForEach(static holder => holder.Begin());

@@ -27,9 +27,11 @@ internal sealed class Cluster : IMemberHost
     private readonly List<Violation> _violations = [];
     private readonly List<string> _notes = [];
     private readonly HashSet<MemberId> _admitted = [];
+    private readonly Dictionary<MemberId, FollowerRead> _followerReads = [];
     private readonly SeededRandom _random;
     private RecoveryCheck? _recovery;
     private ulong _reads;
+    private ulong _nextAnswer = FollowerRead.FirstNumber;
 
     public Cluster(int members, ulong seed, BrokenRule rule)
     {
@@ -152,7 +154,9 @@ internal sealed class Cluster : IMemberHost
             case "recover": Recover(); break;
             case "put": Put(action); break;
             case "get": Get(action); break;
-            case "lead": LeaderOrNote()?.Do(core => core.TransferLeadership(action.Member())); break;
+            case "ask": Find(action)?.Ask(History.Checker.LastApplied); break;
+            case "answer": Answer(action); break;
+            case "lead": FindAsked(action)?.Do(core => core.TransferLeadership(action.Member())); break;
             case "add": Join(action, ConfigurationChangeKind.AddLearner); break;
             case "voter": Join(action, ConfigurationChangeKind.AddVoter); break;
             case "promote": Change(ConfigurationChangeKind.PromoteLearner, action); break;
@@ -177,6 +181,8 @@ internal sealed class Cluster : IMemberHost
             Check(checker => checker.CheckPreVote(message, sender.Status, sender.State.Configuration.Quorum));
         Network.Send(message, Now);
     }
+
+    public void Send(FollowerRead request) => _followerReads[request.Confirmation.Sender] = request;
 
     public void Apply(MemberId member, Term memberTerm, LogEntry entry)
     {
@@ -257,6 +263,15 @@ internal sealed class Cluster : IMemberHost
         var member = action.Arguments.Count > 0 ? Find(action) : LeaderOrNote();
         if (member?.Read(++_reads, History.Checker.LastApplied) == false)
             Note($"Member {member.Id} rejects the read: it is not the leader.");
+    }
+
+    /// <summary>Delivers a follower's latest request for a read index.</summary>
+    private void Answer(ScriptAction action)
+    {
+        if (!_followerReads.Remove(action.Member(), out var request) || FindAsked(action) is not { } member)
+            return;
+        if (!member.Answer(_nextAnswer++, request, History.Checker.LastApplied))
+            Note($"Member {member.Id} rejects the request of member {action.Member()}: it is not the leader.");
     }
 
     private void Join(ScriptAction action, ConfigurationChangeKind kind)

@@ -157,15 +157,26 @@ internal sealed class ClusterMember(IMemberHost cluster, MemberId id, SeededRand
     });
 
     /// <summary>Requests a linearizable read for a client that has already observed all entries up to the given index.</summary>
-    public bool Read(ulong request, LogIndex known)
+    public bool Read(ulong request, LogIndex known, ReadConfirmation? confirmation = null)
     {
         // Register the read first, because it may complete synchronously.
         _reads[request] = (long)known.Value;
         var isAccepted = false;
-        Do(core => isAccepted = core.RequestRead(request));
+        Do(core => isAccepted = core.RequestRead(request, confirmation));
         if (!isAccepted)
             _reads.Remove(request);
         return isAccepted;
+    }
+
+    /// <summary>Sends a request for a read index, for a client that has already observed all entries up to the given index.</summary>
+    public void Ask(LogIndex known) => Do(core => cluster.Send(new FollowerRead(core.ConfirmLeader(), known)));
+
+    /// <summary>Receives a follower's request for a read index.</summary>
+    /// <param name="knownNow">The index that a client has observed by now, whose read is too late for this request.</param>
+    public bool Answer(ulong request, FollowerRead read, LogIndex knownNow)
+    {
+        var known = cluster.Rule.LateReadsJoin ? knownNow : read.Known;
+        return Read(request, known, read.Confirmation);
     }
 
     public void Tick()

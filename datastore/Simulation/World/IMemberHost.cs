@@ -16,6 +16,8 @@ internal interface IMemberHost
 
     void Send(ConsensusModule sender, Message message);
 
+    void Send(FollowerRead request);
+
     /// <summary>Reports that a member applies an entry.</summary>
     void Apply(MemberId member, Term memberTerm, LogEntry entry);
 

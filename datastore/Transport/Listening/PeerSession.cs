@@ -107,7 +107,7 @@ internal sealed class PeerSession(
                 Deliver(MessageMapping.FromWire(message), member);
             }
 
-            requests.Execute(frame.Requests, connection.Ended);
+            requests.Execute(_from, frame.Requests, connection.Ended);
             if (frame.Snapshot is { } part && await snapshots.AddAsync(part, connection.Ended).ConfigureAwait(false))
             {
                 await connection.WriteAsync(new PeerReply { SnapshotStored = true }).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Threading.Channels;
+using Raft.Consensus;
 using Raft.Node;
 using Raft.Protocol.V1;
 using Raft.Transport.Connections;
@@ -27,8 +28,9 @@ internal sealed class RequestHandler(PeerConnection connection, PeerOptions opti
     private int ResponseBytesMax => options.ReceivedFrameBytesMax - options.FrameBytesMax - OverheadBytes;
 
     /// <summary>Starts executing requests. <see cref="SendResponsesAsync"/> sends the responses.</summary>
+    /// <param name="from">The member that the handshake has verified.</param>
     /// <exception cref="InvalidDataException">Too many responses are waiting to be sent.</exception>
-    public void Execute(IEnumerable<PeerRequest> requests, CancellationToken cancellation)
+    public void Execute(MemberId from, IEnumerable<PeerRequest> requests, CancellationToken cancellation)
     {
         foreach (var request in requests)
         {
@@ -37,7 +39,7 @@ internal sealed class RequestHandler(PeerConnection connection, PeerOptions opti
                 throw new InvalidDataException($"the peer has not read {options.UnsentResponsesMax} responses");
             }
 
-            _ = ExecuteAsync(request, cancellation);
+            _ = ExecuteAsync(from, request, cancellation);
         }
     }
 
@@ -61,7 +63,7 @@ internal sealed class RequestHandler(PeerConnection connection, PeerOptions opti
         }
     }
 
-    private async Task ExecuteAsync(PeerRequest request, CancellationToken cancellation)
+    private async Task ExecuteAsync(MemberId from, PeerRequest request, CancellationToken cancellation)
     {
         var response = new PeerResponse { Id = request.Id };
         try
@@ -72,7 +74,10 @@ internal sealed class RequestHandler(PeerConnection connection, PeerOptions opti
                     response.Forward = await inbox.ForwardAsync(request.Forward, cancellation).ConfigureAwait(false);
                     break;
                 case PeerRequest.RequestOneofCase.ReadIndex:
-                    response.ReadIndex = new() { Index = (await inbox.ReadIndexAsync(cancellation).ConfigureAwait(false)).Value };
+                    var term = new Term(request.ReadIndex.Term);
+                    ReadConfirmation? confirmation = term == Term.Zero ? null : new(from, term);
+                    var index = await inbox.ReadIndexAsync(confirmation, cancellation).ConfigureAwait(false);
+                    response.ReadIndex = new() { Index = index.Value };
                     break;
                 case PeerRequest.RequestOneofCase.StateHash:
                     response.StateHash = await inbox.StateHashAsync(request.StateHash, cancellation).ConfigureAwait(false);

@@ -37,13 +37,16 @@ const withoutIndentation = lines => {
 
 const excerpt = ({ lines, from, to }) => withoutIndentation(lines.slice(from, to + 1));
 
-/** A broken rule either overrides a method of ConsensusRules, or changes the state on its way to the disk. */
+const rulesFiles = ['BrokenRules.cs', 'FollowerReadRules.cs', 'RarelyHarmfulRules.cs'];
+
+/** A broken rule overrides a method of ConsensusRules, changes the state on its way to the disk, or misuses the core from outside. */
 async function brokenCode(id, { path, method }) {
-  const rules = await engine.source(`${rulesFolder}BrokenRules.cs`);
-  const file = rules.includes(`"${id}"`) ? 'BrokenRules.cs' : 'RarelyHarmfulRules.cs';
+  const sources = await Promise.all(rulesFiles.map(file => engine.source(rulesFolder + file)));
+  const position = sources.findIndex(source => source.includes(`"${id}"`));
   if (path.endsWith('/ConsensusRules.cs'))
-    return { label: 'The broken rule replaces it with:', text: excerpt(await find(`${file}#${method}`, rulesFolder)) };
-  return { label: 'The broken rule writes this to the disk instead:', text: rules.split(`"${id}"`)[1].match(/Persist = .*?=> (.*),/)[1] };
+    return { label: 'The broken rule replaces it with:', text: excerpt(await find(`${rulesFiles[position]}#${method}`, rulesFolder)) };
+  const persist = sources[position].split(`"${id}"`)[1].match(/Persist = .*?=> (.*),/);
+  return persist && { label: 'The broken rule writes this to the disk instead:', text: persist[1] };
 }
 
 /** Renders a rule's production code and, given the ID of a broken rule, the lab's deliberately broken version. */

@@ -31,7 +31,7 @@ internal sealed class CheckCommand(string pages, TextWriter output)
             if (situation is not "" || limit is not null)
                 return 0;
             output.WriteLine("\nTo show that the check can fail, it now breaks rules. Each must have a counterexample.");
-            return BreakEach(RarelyHarmfulRules.All, situations, limit) ? 0 : 1;
+            return BreakEach(BrokenRules.Checked, situations, limit) ? 0 : 1;
         }
         catch (FormatException error)
         {

@@ -76,7 +76,7 @@ internal sealed class Explorer
                 var input = _members[state.Pending[i]];
                 if (input == _twice || (i > 0 && state.Pending[i - 1] == input.Id))
                     continue;
-                if (input.Verb == "get")
+                if (input.Verb is "get" or "ask" or "answer")
                     Try(state, new(input, position, (byte)state.History.History.Checker.LastApplied.Value));
                 else if (input.Message is null)
                     Try(state, new(input, position));

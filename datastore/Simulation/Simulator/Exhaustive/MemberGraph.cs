@@ -47,11 +47,11 @@ internal sealed class MemberGraph(BrokenRule rule) : IMemberHost
 
     public MemberInput this[int id] => _inputs[id];
 
-    public MemberInput InputOf(string text, Message? message = null)
+    public MemberInput InputOf(string text, Message? message = null, FollowerRead? read = null)
     {
-        var hash = ObjectGraph.Hash((text, message));
+        var hash = ObjectGraph.Hash((text, message, read));
         if (!_inputsByHash.TryGetValue(hash, out var input))
-            _inputs.Add(_inputsByHash[hash] = input = new(_inputs.Count, text, message));
+            _inputs.Add(_inputsByHash[hash] = input = new(_inputs.Count, text, message, read));
         return input;
     }
 
@@ -71,6 +71,8 @@ internal sealed class MemberGraph(BrokenRule rule) : IMemberHost
         if (message is { Kind: MessageKind.VoteResponse, Reject: false })
             Record(new Deed.Voted(message));
     }
+
+    public void Send(FollowerRead request) => _sent.Add(InputOf($"answer {request.Confirmation.Sender}", read: request).Id);
 
     public void Apply(MemberId member, Term memberTerm, LogEntry entry) => Record(new Deed.Applied(member, memberTerm, entry));
 

@@ -9,7 +9,7 @@ namespace Raft.Simulation.Exhaustive;
 
 /// <summary>Something that can happen to one member. Equal inputs are one object.</summary>
 /// <param name="text">A verb of the lab and its argument, without the member.</param>
-internal sealed class MemberInput(int id, string text, Message? message)
+internal sealed class MemberInput(int id, string text, Message? message, FollowerRead? read)
 {
     public int Id => id;
 
@@ -41,6 +41,9 @@ internal sealed class MemberInput(int id, string text, Message? message)
             case "tear": member.Tear(); member.Start(); break;
             case "compact": member.Compact(); break;
             case "get": member.Read(request: 1, new LogIndex((ulong)detail)); break;
+            case "ask": member.Ask(new LogIndex((ulong)detail)); break;
+            case "answer": member.Answer(FollowerRead.FirstNumber, read!, new LogIndex((ulong)detail)); break;
+            case "lead": member.Do(core => core.TransferLeadership(Subject)); break;
             case "put": member.Do(core => core.Propose(Encoding.UTF8.GetBytes(Argument))); break;
             case "promote": member.Do(core => core.ProposeChange(new(ConfigurationChangeKind.PromoteLearner, Subject, default))); break;
             case "remove": member.Do(core => core.ProposeChange(new(ConfigurationChangeKind.RemoveMember, Subject, default))); break;

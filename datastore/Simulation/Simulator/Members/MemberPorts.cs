@@ -41,8 +41,8 @@ internal sealed class MemberPorts(ClusterUnderTest cluster, SimulatedMember memb
             .WaitAsync(cancellation).ConfigureAwait(false);
     }
 
-    public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
-        cluster.Network.CallAsync(member.Id, leader, node => node.ReadIndexAsync(), isRead: true);
+    public Task<LogIndex> ReadIndexAsync(MemberId leader, Term term, CancellationToken cancellation) =>
+        cluster.Network.CallAsync(member.Id, leader, node => node.ReadIndexAsync(new(member.Id, term)), isRead: true);
 
     public async Task<bool> PingAsync(MemberId leader, bool isLarge)
     {

@@ -2,6 +2,7 @@
 
 using Raft.Consensus;
 using Raft.Node.Ports;
+using Raft.Protocol.V1;
 using Raft.Simulation.Members;
 using Raft.World.Rules;
 
@@ -21,6 +22,27 @@ internal static class CoreMutations
         public override ConsensusRules Rules => rule.Rules;
 
         public override IWriteAheadLog Log(SimulatedLog log) => new HardStateLog(log, rule.Persist);
+
+        public override IForwarder Forwarder(SimulatedMember member) => rule.LateReadsJoin ? new JoinsSentRequest(member) : member.Ports;
+    }
+
+    /// <summary>Sends each request for a read index ahead of time, and lets the next reads join it while it is in flight.</summary>
+    private sealed class JoinsSentRequest(SimulatedMember member) : IForwarder
+    {
+        private Task<LogIndex>? _sent;
+
+        public Task<ForwardResponse> ForwardAsync(MemberId leader, ForwardRequest request, CancellationToken cancellation) =>
+            member.Ports.ForwardAsync(leader, request, cancellation);
+
+        public async Task<LogIndex> ReadIndexAsync(MemberId leader, Term term, CancellationToken cancellation)
+        {
+            var joined = _sent is { IsCompleted: false } ? _sent : member.Ports.ReadIndexAsync(leader, term, cancellation);
+            var index = await joined.ConfigureAwait(false);
+            _sent = member.Ports.ReadIndexAsync(leader, term, cancellation);
+            return index;
+        }
+
+        public Task<bool> PingAsync(MemberId leader, bool isLarge) => member.Ports.PingAsync(leader, isLarge);
     }
 
     /// <summary>Changes the hard state that the consensus core passes to the log.</summary>

@@ -37,8 +37,8 @@ internal static class ForwardingMutations
             }
         }
 
-        public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
-            member.Ports.ReadIndexAsync(leader, cancellation);
+        public Task<LogIndex> ReadIndexAsync(MemberId leader, Term term, CancellationToken cancellation) =>
+            member.Ports.ReadIndexAsync(leader, term, cancellation);
 
         public Task<bool> PingAsync(MemberId leader, bool isLarge) => member.Ports.PingAsync(leader, isLarge);
     }
@@ -48,7 +48,7 @@ internal static class ForwardingMutations
         public Task<ForwardResponse> ForwardAsync(MemberId leader, ForwardRequest request, CancellationToken cancellation) =>
             member.Ports.ForwardAsync(leader, request, cancellation);
 
-        public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) => Task.FromResult(LogIndex.Zero);
+        public Task<LogIndex> ReadIndexAsync(MemberId leader, Term term, CancellationToken cancellation) => Task.FromResult(LogIndex.Zero);
 
         public Task<bool> PingAsync(MemberId leader, bool isLarge) => member.Ports.PingAsync(leader, isLarge);
     }

@@ -80,8 +80,8 @@ internal static class LeaseMutations
                 });
         }
 
-        public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
-            member.Ports.ReadIndexAsync(leader, cancellation);
+        public Task<LogIndex> ReadIndexAsync(MemberId leader, Term term, CancellationToken cancellation) =>
+            member.Ports.ReadIndexAsync(leader, term, cancellation);
 
         public Task<bool> PingAsync(MemberId leader, bool isLarge) => member.Ports.PingAsync(leader, isLarge);
     }

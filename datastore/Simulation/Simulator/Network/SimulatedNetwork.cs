@@ -176,7 +176,7 @@ internal sealed class SimulatedNetwork(
     {
         _interrupted.Clear();
         if (random.Chance(settings.ClogChance))
-            Clog(random.Pick(members), random.Pick(members));
+            Clog(random.Pick(members), random.Pick(members), random.Between(200, 5_000));
         var partition = random.Below(5);
         var isolated = leaders.Count > 0 && random.Below(2) == 0 ? random.Pick(leaders) : random.Pick(members);
         foreach (var from in members)
@@ -199,11 +199,18 @@ internal sealed class SimulatedNetwork(
         trace.Fault(null, Describe(partition, isolated));
     }
 
-    /// <summary>Isolates a member for some time, in addition to the current partition.</summary>
+    /// <summary>Isolates a member for some time, in addition to the current partition. Isolated members reach each other.</summary>
     public void Isolate(MemberId member, int milliseconds)
     {
         _isolatedUntil[member] = scheduler.Now + milliseconds;
         trace.Fault(null, $"network: member {member} is isolated for {milliseconds} ms");
+    }
+
+    /// <summary>Holds back all messages on a link for some time, without dropping them.</summary>
+    public void Clog(MemberId from, MemberId to, int milliseconds)
+    {
+        _cloggedUntil[(from, to)] = scheduler.Now + milliseconds;
+        trace.Fault(null, $"network: messages from member {from} to member {to} are delayed for {milliseconds} ms");
     }
 
     public void Heal()
@@ -226,19 +233,11 @@ internal sealed class SimulatedNetwork(
     private INetworkHost? FindRunning(MemberId id) => hosts.FirstOrDefault(host => host.Id == id && host.Node is not null);
 
     private bool IsInterrupted(MemberId from, MemberId to) =>
-        _interrupted.Contains((from, to)) || (from != to && (IsIsolated(from) || IsIsolated(to)));
+        _interrupted.Contains((from, to)) || IsIsolated(from) != IsIsolated(to);
 
     private bool IsIsolated(MemberId member) => scheduler.Now < _isolatedUntil.GetValueOrDefault(member);
 
     private int Delay => _isHealed ? 2 : settings.DelayMilliseconds;
-
-    /// <summary>Holds back all messages on a link for a random period, without dropping them.</summary>
-    private void Clog(MemberId from, MemberId to)
-    {
-        var milliseconds = random.Between(200, 5_000);
-        _cloggedUntil[(from, to)] = scheduler.Now + milliseconds;
-        trace.Fault(null, $"network: messages from member {from} to member {to} are delayed for {milliseconds} ms");
-    }
 
     private void Transmit(Packet packet, int extraMs, Action onDelivered, Action onLost)
     {

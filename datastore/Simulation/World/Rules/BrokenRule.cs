@@ -20,6 +20,9 @@ internal sealed record BrokenRule(RuleTopic Topic, string Id, string Name, strin
     /// <summary>Transforms the hard state before it is written to disk.</summary>
     public Func<HardState, HardState> Persist { get; init; } = static state => state;
 
+    /// <summary>Whether a follower adds reads to a request that it has already sent.</summary>
+    public bool LateReadsJoin { get; init; }
+
     /// <summary>
     /// A scenario link, without its rule parameter, that shows the effect of breaking the rule. With the rule intact, the scenario causes
     /// no violation. Empty if a lab experiment already shows the effect.
@@ -29,8 +32,6 @@ internal sealed record BrokenRule(RuleTopic Topic, string Id, string Name, strin
     /// <summary>Whether breaking the rule does harm only while a fault lasts.</summary>
     public bool IsAboutSickMembers { get; init; }
 
-    /// <summary>
-    /// If the harm takes an order of events that is too rare for random runs, the situation in which <c>make check</c> finds it.
-    /// </summary>
+    /// <summary>If <c>make check</c> must find the harm, the situation in which it does.</summary>
     public string? Situation { get; init; }
 }

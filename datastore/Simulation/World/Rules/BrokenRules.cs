@@ -61,8 +61,12 @@ internal static class BrokenRules
         {
             IsAboutSickMembers = true,
         },
+        .. FollowerReadRules.All,
         .. RarelyHarmfulRules.All,
     ];
+
+    /// <summary>The rules for which <c>make check</c> must find a counterexample.</summary>
+    public static IReadOnlyList<BrokenRule> Checked { get; } = [.. All.Where(static rule => rule.Situation is not null)];
 
     /// <summary>The baseline in which no rule is broken.</summary>
     public static BrokenRule None { get; } = new(default, "", "all rules hold", "");

@@ -68,7 +68,31 @@ internal static class RarelyHarmfulRules
                 + "4010+put+b,4500+freeze,4600+tear+3,4700+start+3,4800+timeout+3,4900+suspect+2,5000+now+PreVoteRequest+3+2,"
                 + "5100+now+PreVoteResponse+2+3,5200+recover&at=5702",
         },
+        new(Membership, "removed-candidate", "a candidate continues its campaign after its own removal",
+            "ConsensusRules.cs#CanKeepCampaigning")
+        {
+            Rules = new CampaignsAfterRemoval(),
+            Situation = "remove-successor",
+            Example = "v=1&members=2&do=10+timeout+1,900+lag+2,1000+put+a,1500+freeze,1600+remove+2+1,1700+sync+1,1800+lead+2+1,"
+                + "1900+now+AppendRequest+1+2,2000+sync+2,2100+now+AppendResponse+2+1,2200+sync+1,2300+put+b+1,2400+sync+1,"
+                + "2500+now+AppendRequest+1+2,2600+sync+2,2700+now+TimeoutNow+1+2,2800+sync+2,2900+now+VoteRequest+2+1,"
+                + "3000+apply+2,3100+now+VoteResponse+1+2&at=3400",
+        },
+        new(Reads, "any-term-confirms", "a request from any term confirms the leader", "ConsensusRules.cs#ConfirmsTerm")
+        {
+            Rules = new AnyTermConfirms(),
+            Situation = "follower-read",
+            Example = "v=1&members=3&do=10+timeout+1,1300+freeze,1400+timeout+2,1500+suspect+3,1600+now+PreVoteRequest+2+3,"
+                + "1700+now+PreVoteResponse+3+2,1800+sync+2,1900+now+VoteRequest+2+3,2000+sync+3,2100+now+VoteResponse+3+2,"
+                + "2200+sync+2,2300+now+AppendRequest+2+3,2400+sync+3,2500+now+AppendResponse+3+2,2600+ask+2,"
+                + "2700+answer+2+1&at=3000",
+        },
     ];
+
+    private sealed class AnyTermConfirms : ConsensusRules
+    {
+        public override bool ConfirmsTerm(Term senderTerm, Term currentTerm) => true;
+    }
 
     private sealed class RequestsVotesBeforeSync : ConsensusRules
     {
@@ -78,6 +102,11 @@ internal static class RarelyHarmfulRules
     private sealed class CampaignsWithOldVoters : ConsensusRules
     {
         public override bool DelaysCampaign(ConfigurationChange change, MemberId member) => false;
+    }
+
+    private sealed class CampaignsAfterRemoval : ConsensusRules
+    {
+        public override bool CanKeepCampaigning(Configuration configuration, MemberId member) => true;
     }
 
     private sealed class ChangesBeforeSync : ConsensusRules

@@ -103,6 +103,38 @@ public sealed class MixedVersionTests
         await RollAsync(cluster, WithoutSpareLog, old, WithoutSpareLog);
     }
 
+    /// <summary>The release neither sends a term with its request for a read index, nor understands one.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Reads_on_old_and_new_members_see_all_acknowledged_writes_under_each_leader(int upgraded)
+    {
+        await using var cluster = await LocalCluster.StartAsync(new Release(Release.Eighth).Server, size: 3);
+        foreach (var member in cluster.Members.Take(upgraded))
+        {
+            await ReplaceAsync(cluster, member, ServerProgram.Raft);
+            await cluster.WaitUntilReadyAsync();
+        }
+
+        var clients = cluster.Members.Select(member => new KV.KVClient(cluster.GetChannel(member))).ToList();
+        foreach (var leader in cluster.Members)
+        {
+            var status = await new Maintenance.MaintenanceClient(cluster.GetChannel(leader)).StatusAsync(new());
+            var previous = new Maintenance.MaintenanceClient(cluster.GetChannel(await cluster.WaitForLeaderAsync()));
+            await previous.MoveLeaderAsync(new() { TargetID = status.Header.MemberId });
+            Assert.Equal(leader, await cluster.WaitForLeaderAsync());
+
+            await Parallel.ForAsync(0, 450, new ParallelOptions { MaxDegreeOfParallelism = 9 }, async (number, stop) =>
+            {
+                var (writer, reader) = (clients[number % 3], clients[number / 3 % 3]);
+                var key = ByteString.CopyFromUtf8($"{number}");
+                var put = await writer.PutAsync(new() { Key = key }, cancellationToken: stop);
+                var read = await reader.RangeAsync(new() { Key = key }, cancellationToken: stop);
+                Assert.Equal(put.Header.Revision, Assert.Single(read.Kvs).ModRevision);
+            });
+        }
+    }
+
     /// <summary>Before cluster version 7, a change of the roles rejects the writes that are in flight.</summary>
     [Theory]
     [InlineData(Release.Fifth, true)]

@@ -43,7 +43,8 @@ internal sealed class CallbackInbox(ISnapshotReceiver snapshots, Action<Message>
 
     public Task<ForwardResponse> ForwardAsync(ForwardRequest request, CancellationToken cancellation) => throw new NotSupportedException();
 
-    public Task<LogIndex> ReadIndexAsync(CancellationToken cancellation) => throw new NotSupportedException();
+    public Task<LogIndex> ReadIndexAsync(ReadConfirmation? confirmation, CancellationToken cancellation) =>
+        throw new NotSupportedException();
 
     public Task<StateHashResponse> StateHashAsync(StateHashRequest request, CancellationToken cancellation) =>
         throw new NotSupportedException();

@@ -34,28 +34,27 @@ public class ReadIndexTests
     }
 
     [Fact]
-    public void Reads_that_arrive_during_a_round_share_the_next_one()
+    public void Reads_that_arrive_during_four_rounds_share_the_next_one()
     {
         var cluster = new ModuleCluster(3);
         cluster.Elect(1);
         cluster.Delivers = message => message.Kind != MessageKind.HeartbeatResponse;
-        cluster[1].Module.RequestRead(1);
-        cluster.Settle();
         var before = cluster.Sent.Count;
 
-        for (var read = 2UL; read <= 5; read++)
+        for (var read = 1UL; read <= 8; read++)
         {
             cluster[1].Module.RequestRead(read);
             cluster.Settle();
         }
 
-        Assert.Equal(before, cluster.Sent.Count);
+        Assert.Equal(4 * 2, cluster.Sent.Skip(before).Count(message => message.Kind == MessageKind.HeartbeatRequest));
         Assert.Empty(cluster[1].Reads);
 
-        // The first round's responses were dropped. The next heartbeat completes that round, and the queued reads then share a new one.
+        // The responses were dropped. The next heartbeat completes the four rounds, and the queued reads then share a new one.
+        before = cluster.Sent.Count;
         cluster.Delivers = _ => true;
         cluster.TickOnly(1, 1);
-        Assert.Equal([1UL, 2, 3, 4, 5], cluster[1].Reads.Select(read => read.Context));
+        Assert.Equal([1UL, 2, 3, 4, 5, 6, 7, 8], cluster[1].Reads.Select(read => read.Context));
         Assert.Equal(4, cluster.Sent.Skip(before).Count(message => message.Kind == MessageKind.HeartbeatRequest));
     }
 

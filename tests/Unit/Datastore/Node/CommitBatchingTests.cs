@@ -47,6 +47,19 @@ public sealed class CommitBatchingTests
     }
 
     [Fact]
+    public void A_read_on_a_follower_does_not_wait_for_a_deferred_commit_index()
+    {
+        WriteFrequently();
+        _cluster.Complete(_cluster.Leader.Put("a", "last"));
+
+        var read = _cluster.Follower.Node.ReadBarrierAsync();
+        _cluster.Settle();
+
+        Assert.True(read.IsCompletedSuccessfully);
+        Assert.Equal("last", _cluster.Follower.Get("a"));
+    }
+
+    [Fact]
     public void Idle_followers_acknowledge_new_entries_before_they_apply_earlier_ones()
     {
         WriteFrequently();

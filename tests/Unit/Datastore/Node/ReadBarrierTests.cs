@@ -51,6 +51,77 @@ public sealed class ReadBarrierTests
     }
 
     [Fact]
+    public void A_follower_sends_four_requests_before_further_reads_wait_and_share_one()
+    {
+        var cluster = new TestCluster(5).Elect();
+        cluster.Complete(cluster.Leader.Put("a", "1"));
+        cluster.Network.Drops = static message => message.Kind == MessageKind.HeartbeatResponse;
+        var reads = new List<Task>();
+        for (var i = 0; i < 10; i++)
+        {
+            reads.Add(cluster.Follower.Node.ReadBarrierAsync());
+            cluster.Settle();
+        }
+
+        Assert.Equal(4, cluster.Network.ReadIndexRequests);
+
+        cluster.Network.Drops = static _ => false;
+        cluster.TickUntil(() => reads.TrueForAll(read => read.IsCompletedSuccessfully));
+        Assert.Equal(5, cluster.Network.ReadIndexRequests);
+    }
+
+    [Fact]
+    public void No_request_to_a_former_leader_holds_back_its_reads()
+    {
+        var cluster = new TestCluster(5).Elect();
+        cluster.Complete(cluster.Leader.Put("a", "1"));
+        var (former, follower) = (cluster.Leader, cluster.Follower);
+        cluster.Network.Drops = static message => message.Kind == MessageKind.HeartbeatResponse;
+        var reads = new List<Task>();
+        for (var i = 0; i < 3; i++)
+        {
+            reads.Add(follower.Node.ReadBarrierAsync());
+            cluster.Settle();
+        }
+
+        former.Crash();
+        cluster.Network.Drops = static _ => false;
+
+        cluster.TickUntil(() => reads.TrueForAll(read => read.IsCompleted));
+        Assert.All(reads, read => Assert.True(read.IsCompletedSuccessfully));
+    }
+
+    [Theory]
+    [InlineData(3, 0)]
+    [InlineData(5, 4)]
+    public void A_read_on_a_follower_needs_heartbeats_only_with_more_than_three_voters(int voters, int heartbeats)
+    {
+        var cluster = new TestCluster(voters).Elect();
+        cluster.Complete(cluster.Leader.Put("a", "1"));
+        var before = cluster.Network.Sent.GetValueOrDefault(MessageKind.HeartbeatRequest);
+
+        var read = cluster.Follower.Node.ReadBarrierAsync();
+        cluster.Settle();
+
+        Assert.True(read.IsCompletedSuccessfully);
+        Assert.Equal(before + heartbeats, cluster.Network.Sent.GetValueOrDefault(MessageKind.HeartbeatRequest));
+    }
+
+    [Fact]
+    public void A_request_without_a_confirmation_tests_the_quorum_of_the_leader()
+    {
+        var cluster = new TestCluster().Elect();
+        cluster.Complete(cluster.Leader.Put("a", "1"));
+        var leader = cluster.Leader;
+        cluster.Network.Isolate(leader.Id);
+
+        var index = leader.Node.ReadIndexAsync();
+        cluster.Settle();
+
+        Assert.False(index.IsCompleted);
+    }
+
+    [Fact]
     public void A_read_on_a_follower_waits_until_the_follower_has_applied_all_acknowledged_writes()
     {
         var cluster = new TestCluster().Elect();
@@ -110,7 +181,7 @@ public sealed class ReadBarrierTests
     [InlineData(2)]
     public void A_read_without_a_quorum_ends_when_its_caller_leaves(ulong id)
     {
-        var (cluster, caller) = (new TestCluster().Elect(), new FakeCaller());
+        var (cluster, caller) = (new TestCluster(5).Elect(), new FakeCaller());
         cluster.Network.Drops = static _ => true;
         var (read, other) = (cluster[id].Node.ReadBarrierAsync(caller), cluster[id].Node.ReadBarrierAsync(new FakeCaller()));
         cluster.Tick();

@@ -15,13 +15,13 @@ public sealed class ExampleTests
         await using var leader = await TestPeer.StartAsync(Options(Two));
         var (options, inbox, logger) = (Options(One), new TestInbox(), NullLogger<PeerTransport>.Instance);
         var peerUrls = new Dictionary<MemberId, IReadOnlyList<string>> { [leader.Id] = [leader.Url] };
-        var (heartbeat, cancellation) = (Heartbeat(1), TestContext.Current.CancellationToken);
+        var (heartbeat, term, cancellation) = (Heartbeat(1), new Term(2), TestContext.Current.CancellationToken);
 
         await using var transport = new PeerTransport(options, inbox, logger);
         transport.Update(peerUrls); // connects in the background
 
         transport.Send([heartbeat]); // does not block; the message may be lost
-        var readIndex = await transport.ReadIndexAsync(leader.Id, cancellation);
+        var readIndex = await transport.ReadIndexAsync(leader.Id, term, cancellation);
 
         Assert.Equal(new LogIndex(42), readIndex);
     }

@@ -76,7 +76,7 @@ public sealed class HostLookupTests : IDisposable
 
         isDown = true;
 
-        Assert.Equal(42UL, (await one.Transport.ReadIndexAsync(Two, Stop)).Value);
+        Assert.Equal(42UL, (await one.Transport.ReadIndexAsync(Two, term: default, Stop)).Value);
         one.SetPeers((new(3), ["http://other.test:1"]));
         await one.Log.UntilContainsAsync("the lookup of the name other.test has failed");
     }

@@ -16,6 +16,20 @@ public sealed class RequestTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task A_request_for_a_read_index_confirms_the_leader_in_the_name_of_its_connection_and_only_with_a_term()
+    {
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
+        one.SetPeers(two);
+
+        await one.Transport.ReadIndexAsync(Two, new Term(5), Stop);
+        Assert.Equal(new ReadConfirmation(One, new Term(5)), two.Inbox.LastConfirmation);
+
+        await one.Transport.ReadIndexAsync(Two, Term.Zero, Stop);
+        Assert.Null(two.Inbox.LastConfirmation);
+    }
+
+    [Fact]
     public async Task A_forwarded_request_returns_the_response_or_error_from_the_leader()
     {
         await using var one = await TestPeer.StartAsync(Options(One));
@@ -23,7 +37,7 @@ public sealed class RequestTests
         one.SetPeers(two);
         two.Inbox.OnForward = request => Task.FromResult(new ForwardResponse { Index = (ulong)request.Command.Length });
         Assert.Equal(3UL, (await one.Transport.ForwardAsync(Two, Request(bytes: 3), Stop)).Index);
-        Assert.Equal(new LogIndex(42), await one.Transport.ReadIndexAsync(Two, Stop));
+        Assert.Equal(new LogIndex(42), await one.Transport.ReadIndexAsync(Two, Term.Zero, Stop));
 
         two.Inbox.OnForward = _ => throw new CommandRejectedException(StoreError.Compacted);
         var commandError = await Assert.ThrowsAsync<CommandRejectedException>(() => one.Transport.ForwardAsync(Two, new(), Stop));
@@ -65,12 +79,12 @@ public sealed class RequestTests
         await one.UntilConnectedAsync(Two);
         if (hasSentRequest)
         {
-            await one.Transport.ReadIndexAsync(Two, Stop);
+            await one.Transport.ReadIndexAsync(Two, Term.Zero, Stop);
         }
 
         one.SetPeers((Two, ["http://127.0.0.1:1"]));
 
-        Assert.Equal(new LogIndex(42), await one.Transport.ReadIndexAsync(Two, Stop));
+        Assert.Equal(new LogIndex(42), await one.Transport.ReadIndexAsync(Two, Term.Zero, Stop));
     }
 
     [Fact]
@@ -164,7 +178,7 @@ public sealed class RequestTests
         Assert.True((await Assert.ThrowsAsync<ForwardingException>(() => one.Transport.ForwardAsync(Two, new(), Stop))).IsDefiniteError);
 
         async Task<ForwardingException> ErrorAsync(TestPeer by) =>
-            await Assert.ThrowsAsync<ForwardingException>(() => by.Transport.ReadIndexAsync(Two, Stop));
+            await Assert.ThrowsAsync<ForwardingException>(() => by.Transport.ReadIndexAsync(Two, Term.Zero, Stop));
     }
 
     [Fact]
@@ -211,7 +225,7 @@ public sealed class RequestTests
         await using var one = await TestPeer.StartAsync(Options(One));
         await using var two = await TestPeer.StartAsync(Options(Two));
         one.SetPeers((Two, ["http://127.0.0.1:1", two.Url]));
-        Assert.Equal(new LogIndex(42), await one.Transport.ReadIndexAsync(Two, Stop));
+        Assert.Equal(new LogIndex(42), await one.Transport.ReadIndexAsync(Two, Term.Zero, Stop));
     }
 
     private static ForwardRequest Request(int bytes) => new() { Command = ByteString.CopyFrom(new byte[bytes]) };

@@ -58,7 +58,13 @@ internal sealed class TestInbox : IPeerInbox
 
     public Task<ForwardResponse> ForwardAsync(ForwardRequest request, CancellationToken cancellation) => OnForward(request);
 
-    public Task<LogIndex> ReadIndexAsync(CancellationToken cancellation) => Task.FromResult(new LogIndex(42));
+    public ReadConfirmation? LastConfirmation { get; private set; }
+
+    public Task<LogIndex> ReadIndexAsync(ReadConfirmation? confirmation, CancellationToken cancellation)
+    {
+        LastConfirmation = confirmation;
+        return Task.FromResult(new LogIndex(42));
+    }
 
     public Task<StateHashResponse> StateHashAsync(StateHashRequest request, CancellationToken cancellation) => OnStateHash(cancellation);
 

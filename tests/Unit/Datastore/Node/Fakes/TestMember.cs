@@ -112,8 +112,8 @@ internal sealed class TestMember : IPeers, IForwarder
     public Task<ForwardResponse> ForwardAsync(MemberId leader, ForwardRequest request, CancellationToken cancellation) =>
         _cluster.Network.ForwardAsync(Id, leader, request);
 
-    public Task<LogIndex> ReadIndexAsync(MemberId leader, CancellationToken cancellation) =>
-        _cluster.Network.ReadIndexAsync(Id, leader);
+    public Task<LogIndex> ReadIndexAsync(MemberId leader, Term term, CancellationToken cancellation) =>
+        _cluster.Network.ReadIndexAsync(Id, leader, term);
 
     public Task<bool> PingAsync(MemberId leader, bool isLarge) => Task.FromResult(_cluster.Network.IsConnected(Id, leader));
 

@@ -95,7 +95,7 @@ internal sealed class TestNetwork(Func<MemberId, TestMember?> find)
         }
     }
 
-    public async Task<LogIndex> ReadIndexAsync(MemberId from, MemberId leader)
+    public async Task<LogIndex> ReadIndexAsync(MemberId from, MemberId leader, Term term)
     {
         ReadIndexRequests++;
         if (!IsConnected(from, leader))
@@ -103,7 +103,7 @@ internal sealed class TestNetwork(Func<MemberId, TestMember?> find)
 
         try
         {
-            return await find(leader)!.Node.ReadIndexAsync().ConfigureAwait(false);
+            return await find(leader)!.Node.ReadIndexAsync(new(from, term)).ConfigureAwait(false);
         }
         catch (RequestRejectedException rejection)
         {
