@@ -66,6 +66,8 @@ releases=$(sed -nE 's/^\| [0-9][^|]*\| ([0-9a-f]{8}) \|.*/\1/p' "$repository/doc
 [[ ! $1 =~ previous|native ]] || releases=$(tail -n 1 <<< "$releases")
 for release in ${ONLY_RELEASE:-$releases}; do
   folder=$raft_cache/releases/$release
+  lock_cache "release-$release"
   extract
-  "build_$1"
+  # The compiler's server outlives the build, so it must not inherit the lock.
+  "build_$1" 9>&-
 done

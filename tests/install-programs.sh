@@ -22,6 +22,9 @@ for group in "$@"; do
       packages+=(etcd-client curl gcc haproxy libc6-dev nginx libnginx-mod-stream jq openssl procps python3-etcd3 python3-grpcio prometheus)
       ;;
     Server:extras) packages+=(golang-go golang-etcd-server-dev patroni python3-etcd postgresql) ;;
+    Surroundings:programs)
+      [ "$(id -u)" != 0 ] || packages+=(bindfs gcc golang-go golang-etcd-server-dev haproxy iproute2 iptables libc6-dev python3-etcd3)
+      ;;
   esac
 done
 need_packages ${packages[@]+"${packages[@]}"}
@@ -43,7 +46,7 @@ for group in "$@"; do
       operator/deploy/cluster/plain/install-kubernetes.sh --binaries
       for tool in kubectl helm kube-apiserver; do cache_tool "$tool"; done
       ;;
-    Robustness:programs) [ "$(id -u)" != 0 ] || tests/Integration/Robustness/Workload/go-client/build.sh ;;
+    Robustness:programs | Surroundings:programs) [ "$(id -u)" != 0 ] || tests/build-go-clients.sh ;;
     Server:programs)
       operator/deploy/etcd.sh
       operator/deploy/cluster/plain/install-kubernetes.sh --binaries

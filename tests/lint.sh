@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Checks the repository's root, C# formatting and analyzer rules, documentation prose and links, shell scripts, Helm charts and GitHub
-# workflows. Runs all checks even if one fails.
+# Checks the repository's root, C# formatting and analyzer rules, documentation prose and links, shell scripts, Python, Helm charts
+# and GitHub workflows. Runs all checks even if one fails.
 set -uo pipefail
 
 CDPATH='' cd "$(dirname "$0")/.." || exit 1
@@ -21,10 +21,13 @@ shell_scripts() { git ls-files -z --cached --others --exclude-standard | xargs -
 
 lint_shell() { shell_scripts | xargs shellcheck --external-sources --severity=warning; }
 
+# The Python files in other folders are older than this check.
+lint_python() { flake8 --max-line-length=140 tests/Integration/Surroundings/Applications; }
+
 # Output that a mistyped command leaves in the root would otherwise be committed unnoticed.
 lint_root() {
   local known=(
-    .ci .devcontainer .dockerignore .editorconfig .github .gitignore CHANGELOG.md CONTRIBUTING.md Directory.Build.props
+    .ci .devcontainer .dockerignore .editorconfig .gitattributes .github .gitignore CHANGELOG.md CONTRIBUTING.md Directory.Build.props
     Directory.Packages.props LICENSE Makefile NOTICE README.md Raft.sln SECURITY.md charts crds datastore docs global.json operator tests
   ) unknown
   unknown=$(git ls-files --cached --others --exclude-standard | cut -d / -f 1 | sort -u | grep -vxF "$(printf '%s\n' "${known[@]}")")
@@ -37,7 +40,7 @@ lint_charts() {
   return $code
 }
 
-need_packages shellcheck || exit 1
+need_packages shellcheck flake8 || exit 1
 need_tools helm actionlint || exit 1
 check 'entries in the root' lint_root
 # The build runs the analyzers and the style rules. Unlike a complete `dotnet format`, its result is reused by the tests.
@@ -45,6 +48,7 @@ check 'C# analyzers and types' dotnet build Raft.sln -c "${CONFIGURATION:-Releas
 check 'C# formatting' dotnet format whitespace --folder --verify-no-changes --exclude artifacts '**/obj' '**/bin'
 check 'prose, links and dependencies' tests/run.sh Architecture
 check 'shell scripts' lint_shell
+check 'Python' lint_python
 check 'Helm charts' lint_charts
 check 'GitHub workflows' actionlint
 

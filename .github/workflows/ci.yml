@@ -39,6 +39,15 @@ jobs:
       - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         if: failure()
         with: {name: test-logs, path: artifacts/tests}
+  counts:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
+      - uses: actions/setup-dotnet@26b0ec14cb23fa6904739307f278c14f94c95bf1 # v5.4.0
+        with: {global-json-file: global.json}
+      - run: .github/install-micromamba.sh
+      - run: .github/in-debian.sh make counts
   macos:
     runs-on: macos-15
     timeout-minutes: 30

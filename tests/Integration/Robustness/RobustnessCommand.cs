@@ -3,6 +3,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Raft.Processes;
 using Raft.Robustness.Tests.Checks;
 using Raft.Robustness.Tests.Faults;
 using Raft.Robustness.Tests.Testbed;

@@ -12,7 +12,7 @@ CDPATH='' cd "$(dirname "$0")"
 source ../../../operator/deploy/prerequisites.sh
 need_packages e2fsprogs iproute2 iptables gcc libc6-dev
 if [[ " $* " != *" --soak "* ]]; then
-  Workload/go-client/build.sh
+  ../../build-go-clients.sh
 elif [ -z "${RAFT_SERVER:-}" ]; then
   need_linker
   published=$(cd ../../.. && pwd)/artifacts/publish/raft-datastore

@@ -22,10 +22,10 @@ public sealed class KubeApiServer : IAsyncDisposable
             File.WriteAllText($"{folder}/accounts.key", key.ExportRSAPrivateKeyPem());
         File.WriteAllText($"{folder}/tokens.csv", $"{token},admin,1,system:masters\n");
         (_program, _stop) = (program, stop);
+        StoreFlags = [$"--etcd-servers={string.Join(',', storeUrls)}"];
         _arguments =
         [
-            $"--etcd-servers={string.Join(',', storeUrls)}", $"--secure-port={port}",
-            "--bind-address=127.0.0.1", $"--cert-dir={folder}", "--service-cluster-ip-range=10.0.0.0/16",
+            $"--secure-port={port}", "--bind-address=127.0.0.1", $"--cert-dir={folder}", "--service-cluster-ip-range=10.0.0.0/16",
             $"--token-auth-file={folder}/tokens.csv", "--service-account-issuer=https://kubernetes.default.svc",
             $"--service-account-key-file={folder}/accounts.key", $"--service-account-signing-key-file={folder}/accounts.key",
             "--disable-admission-plugins=ServiceAccount,NamespaceLifecycle,PodSecurity", .. options,
@@ -43,6 +43,9 @@ public sealed class KubeApiServer : IAsyncDisposable
     /// <summary>A client with all permissions.</summary>
     public HttpClient Http => _http;
 
+    /// <summary>The flags that select the store at the next start.</summary>
+    public IReadOnlyList<string> StoreFlags { get; set; }
+
     public bool IsRunning => _process is { HasExited: false };
 
     /// <summary>Returns the path of the program that the test scripts have installed.</summary>
@@ -58,7 +61,7 @@ public sealed class KubeApiServer : IAsyncDisposable
     {
         if (_process is not null)
             await _process.DisposeAsync();
-        _process = ChildProcess.Start(_program, _arguments);
+        _process = ChildProcess.Start(_program, [.. StoreFlags, .. _arguments]);
         while (!await RespondsAsync("/readyz") || !await RespondsAsync("/api/v1/namespaces/default/pods?resourceVersion=0"))
         {
             if (_process.HasExited)
@@ -66,6 +69,8 @@ public sealed class KubeApiServer : IAsyncDisposable
             await Task.Delay(TimeSpan.FromMilliseconds(200), _stop);
         }
     }
+
+    public Task StopAsync() => _process!.KillAsync();
 
     /// <exception cref="HttpRequestException">The request has failed.</exception>
     public async Task SendAsync(HttpMethod method, string path, string json)

@@ -102,13 +102,13 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <param name="options">Additional flags for this member.</param>
     public void Start(LocalMember member, string state = "new", params string[] options)
     {
-        var initialCluster = string.Join(',', Members.Select(other => $"{other.Name}={other.PeerUrl}"));
+        var initialCluster = string.Join(',', Members.Select(other => $"{other.Name}={other.AdvertisedPeerUrl ?? other.PeerUrl}"));
         member.Arguments = Program.CreateArguments is { } create
             ? [.. create(member)]
             :
             [
                 .. ServerProgram.GetClusterFlags(
-                    member.Name, member.DataDirectory, member.ClientUrl, member.PeerUrl, initialCluster, state),
+                    member.Name, member.DataDirectory, member.ClientUrl, member.PeerUrl, initialCluster, state, member.AdvertisedPeerUrl),
                 $"--listen-metrics-urls={member.MetricsUrl}", .. Program.Options, .. options,
             ];
         Restart(member);
@@ -117,7 +117,7 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>Restarts a member with its previous arguments.</summary>
     public void Restart(LocalMember member)
     {
-        string[] words = [Program.Path, .. member.Arguments];
+        string[] words = [.. member.Launcher, Program.Path, .. member.Arguments];
         if (Program.EnforcedMemoryBytes is { } bytes)
         {
             _memoryGroups.Add($"{_folder.Name}-{member.Name}");

@@ -22,6 +22,12 @@ public sealed class LocalMember(string name, string dataDirectory)
 
     public string PeerUrl => $"{PeerScheme}://127.0.0.1:{_peerPort}";
 
+    /// <summary>The URL at which the other members reach this one, if it is not <see cref="PeerUrl"/>.</summary>
+    public string? AdvertisedPeerUrl { get; set; }
+
+    /// <summary>The start of a command line that runs the remaining words in the same process, such as <see cref="SlowSyncs"/>.</summary>
+    public IReadOnlyList<string> Launcher { get; set; } = [];
+
     public string MetricsScheme { get; set; } = Uri.UriSchemeHttp;
 
     public string MetricsUrl => $"{MetricsScheme}://127.0.0.1:{_metricsPort}";

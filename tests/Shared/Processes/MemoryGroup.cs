@@ -7,10 +7,6 @@ namespace Raft.Processes;
 /// <summary>A control group that limits the memory of one member, including its page cache, as a container does.</summary>
 public static class MemoryGroup
 {
-    private const string Root = "/sys/fs/cgroup";
-
-    private static bool IsUnified => File.Exists($"{Root}/cgroup.controllers");
-
     /// <summary>Whether this process can create groups, which usually needs root.</summary>
     public static bool IsAvailable()
     {
@@ -31,30 +27,22 @@ public static class MemoryGroup
     }
 
     /// <summary>Removes a group whose processes have ended, if it exists.</summary>
-    public static void Remove(string name)
-    {
-        if (Directory.Exists(FolderOf(name)))
-            Directory.Delete(FolderOf(name));
-    }
+    public static void Remove(string name) => ControlGroups.Remove(FolderOf(name));
 
     /// <summary>Returns the start of a command line that runs the remaining words in the group.</summary>
     public static string[] Create(string name, long bytes)
     {
         var folder = Directory.CreateDirectory(FolderOf(name)).FullName;
-        var (limit, swap) = IsUnified ? ("memory.max", "memory.swap.max") : ("memory.limit_in_bytes", "memory.swappiness");
+        var (limit, swap) = ControlGroups.IsUnified
+            ? ("memory.max", "memory.swap.max")
+            : ("memory.limit_in_bytes", "memory.swappiness");
         if (!File.Exists($"{folder}/{limit}"))
             throw new InvalidOperationException($"cannot limit the memory of {folder}; enable the memory controller for its parent");
         File.WriteAllText($"{folder}/{limit}", bytes.ToString(CultureInfo.InvariantCulture));
         if (File.Exists($"{folder}/{swap}"))
             File.WriteAllText($"{folder}/{swap}", "0");
-        return ["sh", "-c", "echo $$ > \"$0/cgroup.procs\" && exec \"$@\"", folder];
+        return ControlGroups.Enter(folder);
     }
 
-    private static string FolderOf(string name)
-    {
-        // In version 2, a group with processes cannot have children with limits, apart from the root.
-        var own = File.ReadLines("/proc/self/cgroup").Select(line => line.Split(':', 3))
-            .FirstOrDefault(fields => fields[1] == "memory")?[2];
-        return IsUnified ? $"{Root}/{name}" : $"{Root}/memory{(Directory.Exists($"{Root}/memory{own}") ? own : "")}/{name}";
-    }
+    private static string FolderOf(string name) => ControlGroups.FolderOf("memory", name);
 }

@@ -35,11 +35,12 @@ public sealed record ServerProgram(string Name, string Path, string ReadyPath)
 
     /// <summary>Returns the flags with which a member bootstraps or joins a cluster.</summary>
     public static IEnumerable<string> GetClusterFlags(
-        string name, string dataDirectory, string clientUrl, string peerUrl, string initialCluster, string state) =>
+        string name, string dataDirectory, string clientUrl, string peerUrl, string initialCluster, string state,
+        string? advertisedPeerUrl = null) =>
     [
         $"--name={name}", $"--data-dir={dataDirectory}",
         $"--listen-client-urls={clientUrl}", $"--advertise-client-urls={clientUrl}",
-        $"--listen-peer-urls={peerUrl}", $"--initial-advertise-peer-urls={peerUrl}",
+        $"--listen-peer-urls={peerUrl}", $"--initial-advertise-peer-urls={advertisedPeerUrl ?? peerUrl}",
         $"--initial-cluster={initialCluster}", $"--initial-cluster-state={state}",
     ];
 }

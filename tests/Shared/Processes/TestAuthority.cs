@@ -32,11 +32,14 @@ public sealed class TestAuthority : IDisposable
     /// <param name="name">The common name of the certificate.</param>
     /// <param name="usages">The extended key usages. Defaults to both server and client authentication.</param>
     public void Issue(string folder, string name, params string[] usages) =>
-        Issue(folder, name, usages.Length == 0 ? [ServerUsage, ClientUsage] : usages, []);
+        Issue(folder, name, $"CN={name}", usages.Length == 0 ? [ServerUsage, ClientUsage] : usages, []);
 
     /// <summary>Writes a server and client certificate that is also valid for the given host names or addresses.</summary>
     public void IssueFor(string folder, string name, params string[] hostNames) =>
-        Issue(folder, name, [ServerUsage, ClientUsage], hostNames);
+        Issue(folder, name, $"CN={name}", [ServerUsage, ClientUsage], hostNames);
+
+    /// <summary>Writes a client certificate without a common name, which therefore names no user.</summary>
+    public void IssueAnonymous(string folder, string name) => Issue(folder, name, $"O={name}", [ClientUsage], []);
 
     public void Dispose()
     {
@@ -44,10 +47,10 @@ public sealed class TestAuthority : IDisposable
         _key.Dispose();
     }
 
-    private void Issue(string folder, string name, string[] usages, string[] hostNames)
+    private void Issue(string folder, string name, string subject, string[] usages, string[] hostNames)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
         foreach (var host in hostNames.Prepend("localhost"))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.IO.MemoryMappedFiles;
+using Raft.Processes;
 
 namespace Raft.Robustness.Tests.Testbed;
 

@@ -3,6 +3,7 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
 using System.Text;
+using Raft.Processes;
 
 namespace Raft.Robustness.Tests.Testbed;
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Processes;
+
 namespace Raft.Robustness.Tests.Testbed;
 
 /// <summary>Checks whether this machine can run the robustness tests.</summary>

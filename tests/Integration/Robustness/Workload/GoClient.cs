@@ -31,7 +31,7 @@ internal sealed class GoClient : IDisposable
     {
         (_history, _clock, _reportViolation) = (history, clock, reportViolation);
         _process = Process.Start(new ProcessStartInfo(
-            ToolCache.GetPath("go-client", "tests/Integration/Robustness/Workload/go-client/build.sh"),
+            ToolCache.GetPath("go-client", "tests/build-go-clients.sh"),
             [.. members[0].Access?.GoClientFlags ?? [], .. members.Select(member => member.ClientUrl)])
         {
             RedirectStandardInput = true,

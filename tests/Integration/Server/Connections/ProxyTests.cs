@@ -20,16 +20,8 @@ public sealed class ProxyTests
     {
         await using var cluster = await LocalCluster.StartAsync(3);
         var (address, file) = ($"127.0.0.1:{FreePort.Take()}", Path.Combine(cluster.Folder, "proxy.conf"));
-        var text = (await File.ReadAllTextAsync(Repository.Find("docs/how-to/use-a-load-balancer.md")))
-            .Split($"```{proxy}\n")[1].Split("```")[0].Replace("0.0.0.0:2379", address, StringComparison.Ordinal);
-        foreach (var member in cluster.Members)
-        {
-            var (listed, actual, check) = ($"{member.Name}.example.com:2379", $"127.0.0.1:{member.ClientPort}", new Uri(member.MetricsUrl));
-            text = text.Replace($"{listed} check port 2381", $"{actual} check port {check.Port}", StringComparison.Ordinal)
-                .Replace(listed, actual, StringComparison.Ordinal);
-        }
-
-        Assert.DoesNotContain("example.com", text, StringComparison.Ordinal);
+        var guide = await File.ReadAllTextAsync(Repository.Find("docs/how-to/use-a-load-balancer.md"));
+        var text = ProxyGuide.Configure(guide, proxy, address, cluster.Members);
         var addition = proxy == "nginx" ? $"daemon off; master_process off; pid {file}.pid;" : "option log-health-checks\n";
         await File.WriteAllTextAsync(file, text + addition);
         await using var process = ChildProcess.Start($"/usr/sbin/{proxy}", [.. flags.Split(' '), file]);

@@ -10,7 +10,10 @@ public sealed partial class PortabilityTests
 {
     /// <summary>Scripts that only run on Debian.</summary>
     private static readonly string[] DebianOnly =
-        ["operator/deploy/cluster/plain", "tests/EndToEnd/docker/", "tests/Integration/Robustness/", "tests/Benchmarks/"];
+    [
+        "operator/deploy/cluster/plain", "tests/EndToEnd/docker/", "tests/Integration/Robustness/", "tests/Integration/Surroundings/",
+        "tests/Benchmarks/",
+    ];
 
     public static TheoryData<string> Scripts() =>
         [.. SimulatedMachine.ScriptsOf("tests")

@@ -3,10 +3,10 @@
 using System.ComponentModel;
 using System.Diagnostics;
 
-namespace Raft.Robustness.Tests.Testbed;
+namespace Raft.Processes;
 
 /// <summary>Runs external commands.</summary>
-internal static class Shell
+public static class Shell
 {
     /// <summary>Runs a command and waits for it to exit. Arguments are separated by single spaces.</summary>
     /// <exception cref="InvalidOperationException">The exit code is not 0. The message contains the output.</exception>
