@@ -32,8 +32,15 @@ internal sealed record BenchmarkPlan
     /// <summary>The keys and the connections of the parts that run <see cref="Loads"/>.</summary>
     public string LoadSetup => $"""
         The store has {Keys:N0} keys with values of {KeySpace.ValueBytes} bytes.
-        Clients call {(Target == Target.All ? "all members in turn" : "the leader")}, with {Connections.PerMember} connections per member.
+        Clients call {CalledMembers}, with {Connections.PerMember} connections per member.
         """;
+
+    private string CalledMembers => Target switch
+    {
+        Target.Leader => "the leader",
+        Target.Followers => "the followers in turn",
+        _ => "all members in turn",
+    };
 
     /// <summary>Returns each server once per round. The order rotates, so that background load affects all servers alike.</summary>
     public IEnumerable<ServerKind> Alternate(int defaultRounds) =>

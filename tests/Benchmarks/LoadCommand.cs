@@ -7,6 +7,7 @@ using Raft.Benchmarks.Loads;
 using Raft.Benchmarks.Parts;
 using Raft.Benchmarks.Reports;
 using Raft.Benchmarks.Servers;
+using Raft.Benchmarks.Zones;
 
 namespace Raft.Benchmarks;
 
@@ -33,7 +34,7 @@ internal sealed class LoadCommand
     private readonly Option<string> _agent = new("--agent") { Description = "Path of the agent." };
     private readonly Option<string> _commit = new("--commit") { Description = "Commit of the server, for the report." };
     private readonly Option<FileInfo> _report = new("--report") { Description = "The report in which to replace the results of the part." };
-    private readonly Option<FileInfo> _readme = new("--readme") { Description = "The README, which repeats the report's headlines." };
+    private readonly Option<FileInfo> _readme = new("--readme") { Description = "The README, which repeats some of the headlines." };
     private readonly Option<string> _table = new("--table") { Description = "Path of the table of counts." };
     private readonly Option<bool> _update = new("--update") { Description = "Replace the table of counts instead of checking it." };
 
@@ -64,7 +65,12 @@ internal sealed class LoadCommand
     private static string[]? ListNames(Part? part) => part switch
     {
         Part.Bystander => [.. DisturbanceList.Names],
-        Part.Compare => [.. DisturbanceList.Names, .. LoadList.Matching(null).Select(static load => load.Name)],
+        Part.Compare =>
+        [
+            .. DisturbanceList.Names, .. LoadList.Matching(null).Select(static load => load.Name),
+            .. ZoneLoad.Compared.Select(static one => one.Load.Name),
+        ],
+        Part.Zones => [.. ZoneLoad.All.Select(static one => one.Load.Name)],
         Part.Tenants => TenantsPart.Groups,
         _ => null,
     };
@@ -101,10 +107,13 @@ internal sealed class LoadCommand
             Part.Fleets => new FleetsPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Endurance => new EndurancePart(plan, GetPath(options, _apiServer), GetPath(options, _agent), stop).RunAsync(),
             Part.Migration => new MigrationPart(plan, GetPath(options, _apiServer), GetPath(options, _agent), stop).RunAsync(),
+            Part.Zones => new ZonesPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Disk => new DiskPart(plan, stop).RunAsync(),
             _ => new WorkloadsPart(plan, stop).RunAsync(),
         });
         Console.WriteLine($"{report.Details}{report.Format(setup)}\n");
+        if (report.Method.Length > 0)
+            Console.WriteLine($"{report.Method}\n");
         if (report.Targets.Count > 0)
             Console.WriteLine(report.FormatTargets());
 
@@ -149,6 +158,7 @@ internal sealed class LoadCommand
                 Part.Migration => MigrationPart.DefaultKeys / (isQuick ? 10 : 1),
                 Part.Endurance => EndurancePart.DefaultKeys / (isQuick ? 100 : 1),
                 Part.Disk => DiskPart.DefaultKeys,
+                Part.Zones => ZonesPart.DefaultKeys,
                 _ => KeySpace.DefaultKeys,
             },
             Rounds = options.GetValue(_rounds) ?? (isQuick ? 1 : null),

@@ -15,6 +15,7 @@ internal enum Part
     Endurance,
     Migration,
     Workloads,
+    Zones,
     Disk,
     Large,
     Pause,

@@ -4,6 +4,7 @@
 # Runs the same workloads against this server, etcd and a no-op server. Each runs as three local processes that sync their writes.
 # Prints the results. Without options other than --part, also replaces that part's results in docs/benchmarks.md.
 #   run.sh                     runs the workloads, which takes about 25 minutes
+#   run.sh --part zones        compares delays with slower syncs and a network between the members, in about 7 minutes
 #   run.sh --part large        measures the memory usage and the restart time with 10 million keys
 #   run.sh --part pause        measures the longest pause of writes under full load for 10 minutes
 #   run.sh --part store        compares this server and etcd with large values, in about 12 minutes; another name is tool
@@ -71,6 +72,7 @@ commit() {
 
 # The load generator uses this library for HTTP/2.
 need_packages libnghttp2-14
+if [[ $* =~ --part[\ =](zones|compare) ]]; then need_packages gcc libc6-dev; fi
 build
 program=$project/bin/Release/net10.0/Raft.Benchmarks
 if [ "${1:-}" = micro ]; then

@@ -7,8 +7,11 @@ namespace Raft.Benchmarks.Bystander;
 /// <summary>Something that happens to a cluster while the bystander works. An object serves one round.</summary>
 internal abstract class Disturbance : IAsyncDisposable
 {
-    /// <summary>The name in <c>--only</c> and in the report's tables.</summary>
+    /// <summary>The name in <c>--only</c>.</summary>
     public abstract string Name { get; }
+
+    /// <summary>The name in the report's tables.</summary>
+    public abstract string Title { get; }
 
     /// <summary>A sentence for the report.</summary>
     public abstract string Description { get; }

@@ -12,6 +12,9 @@ internal sealed record Cell(string Name, double Value, Func<double, double> Limi
     /// <summary>Single rounds differ by up to a factor of two. The shortest delays also depend on how soon an idle core wakes up.</summary>
     public static Cell OfMedianDelay(string name, double ms) => new($"{name} (ms)", ms, static release => (2 * release) + 1);
 
+    /// <summary>The setting decides most of such a delay, so it varies little. The margin is less than a round trip.</summary>
+    public static Cell OfDelayInZones(string name, double ms) => new($"{name} (ms)", ms, static release => 1.15 * release);
+
     /// <summary>A single slow sync can decide the longest delay.</summary>
     public static Cell OfLongestDelay(string name, double ms) => new($"{name} (ms)", ms, static release => (3 * release) + 100);
 

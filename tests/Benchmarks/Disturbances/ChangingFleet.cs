@@ -16,6 +16,8 @@ internal sealed class ChangingFleet : Disturbance
 
     public override string Name => "fleet";
 
+    public override string Title => "many agents watch one key";
+
     public override string Description =>
         $"{Agents:N0} agents, each with its own connection, watch a key that changes {ChangesPerSecond} times per second for {Seconds} s.";
 

@@ -20,6 +20,8 @@ internal sealed class ExpensiveTransactions() : BusyClients(8)
 
     public override string Name => "compare";
 
+    public override string Title => "expensive transactions";
+
     public override string Description => $"{Clients} clients send transactions that compare {Keys:N0} keys and put one, for {Seconds} s.";
 
     public override Task PrepareAsync(Scene scene, CancellationToken end) =>

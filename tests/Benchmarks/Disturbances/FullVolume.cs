@@ -15,6 +15,8 @@ internal sealed class FullVolume : LargeDelete
 
     public override string Name => "full-volume";
 
+    public override string Title => "a delete on a nearly full volume";
+
     public override string Description =>
         $"The same with {DeletedMiB} MiB of large values, on volumes in memory that have {FreeMiB} of {VolumeMiB} MiB free. "
         + $"Then {DeletedMiB * 3 / 4} MiB are written.";

@@ -8,6 +8,8 @@ internal sealed class KilledLeader : Disturbance
 {
     public override string Name => "leader";
 
+    public override string Title => "the leader is killed";
+
     public override string Description => "The leader is killed, and started again once a put succeeds. The clients use a follower.";
 
     public override bool UsesFollower => true;

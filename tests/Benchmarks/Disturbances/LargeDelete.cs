@@ -17,6 +17,8 @@ internal class LargeDelete : Disturbance
 
     public override string Name => "delete";
 
+    public override string Title => "a large delete";
+
     public override string Description => $"{Keys:N0} small keys are deleted while a snapshot is being saved, and then compacted.";
 
     public override async Task PrepareAsync(Scene scene, CancellationToken end)

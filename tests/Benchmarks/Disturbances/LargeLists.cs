@@ -19,6 +19,8 @@ internal sealed class LargeLists() : BusyClients(32)
 
     public override string Name => "list";
 
+    public override string Title => "large lists";
+
     public override string Description => $"{Clients} clients list {Keys:N0} values of {ValueKiB} KiB for {Seconds} s.";
 
     public override Task PrepareAsync(Scene scene, CancellationToken end) =>

@@ -11,6 +11,8 @@ internal sealed class LargePuts() : BusyClients(64)
 
     public override string Name => "put";
 
+    public override string Title => "large puts";
+
     public override string Description => $"{Clients} clients put {ValueBytes / 1000} kB for {Seconds} s.";
 
     protected override async Task SendAsync(Scene scene, int client, CancellationToken end) =>

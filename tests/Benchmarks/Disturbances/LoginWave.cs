@@ -10,6 +10,8 @@ internal sealed class LoginWave : Disturbance
 
     public override string Name => "logins";
 
+    public override string Title => "many logins at once";
+
     public override string Description => $"{Clients} clients at different addresses log in at once.";
 
     public override async Task<long> RunAsync(Scene scene, CancellationToken end)

@@ -13,6 +13,8 @@ internal sealed class ReturningFollower : Disturbance
 
     public override string Name => "catch-up";
 
+    public override string Title => "a follower catches up";
+
     public override string Description => $"A follower returns that has missed {Keys:N0} values of {ValueKiB} KiB.";
 
     /// <summary>Starts a stopped member, and waits until it serves a linearizable read.</summary>

@@ -14,6 +14,8 @@ internal sealed class VanishingFleet : Disturbance
 
     public override string Name => "vanishing";
 
+    public override string Title => "agents vanish and return";
+
     public override string Description =>
         $"{Agents:N0} agents fall silent, and return from new addresses. This server has `--memory-limit={MemoryMiB}MiB`.";
 

@@ -43,7 +43,13 @@ internal sealed class Connections : IDisposable
     public static async Task<IReadOnlyList<LocalMember>> SelectMembersAsync(MeasuredCluster cluster, Target target)
     {
         var leader = await cluster.GetLeaderAsync();
-        return target == Target.Leader ? [leader] : [leader, .. cluster.Members.Where(member => member != leader)];
+        var followers = cluster.Members.Where(member => member != leader);
+        return target switch
+        {
+            Target.Leader => [leader],
+            Target.Followers => [.. followers],
+            _ => [leader, .. followers],
+        };
     }
 
     /// <summary>Assigns a client to its connection.</summary>

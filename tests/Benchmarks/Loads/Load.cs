@@ -28,6 +28,12 @@ internal sealed record Load(string Name, string Title, int Clients, Func<int, Re
     /// <summary>Whether a client repeats its requests in order. All requests of a cycle use the same key.</summary>
     public bool IsCycle { get; init; }
 
+    /// <summary>Whether all requests of a cycle count as one, with the sum of their delays.</summary>
+    public bool CountsCycles { get; init; }
+
+    /// <summary>The members that receive the requests, or null for those of the plan.</summary>
+    public Target? Target { get; init; }
+
     /// <summary>The number of watchers for <see cref="WatchFanOut"/>, or 0 for a workload that sends only unary requests.</summary>
     public int Watchers { get; init; }
 }

@@ -3,6 +3,7 @@
 using System.Globalization;
 using Google.Protobuf;
 using Raft.Protocol.Etcd;
+using Raft.Protocol.Etcd.Locks;
 
 namespace Raft.Benchmarks.Loads;
 
@@ -27,9 +28,9 @@ internal static class LoadList
         WithTarget(Of("range", $"range of {KeySpace.RangeKeys} keys", 16, _ => [Range()])) with { KeysBehind = KeySpace.RangeKeys },
         WithTarget(Puts(1)), WithTarget(Puts(64)), WithTarget(Puts(1000)),
         Of("mix", "90% gets, 10% puts", 256, number => [Put(number), .. Enumerable.Repeat(Get(isSerializable: false), 9)]),
-        Of("txn", "transaction: compare, put", 64, number => [Transaction(number)]),
+        Transactions(64),
         Of("lease", "lease: grant, put, revoke", 64, LeaseCycle) with { IsCycle = true },
-        WithTarget(Of("watch", "watch, delivered events", Watchers, _ => [])) with { Watchers = Watchers },
+        WithTarget(Events(Watchers)),
     ];
 
     /// <summary>A mixed workload that warms up a new cluster's caches before the measurements.</summary>
@@ -52,7 +53,21 @@ internal static class LoadList
 
     public static Load Puts(int clients) => Of("put", "put", clients, number => [Put(number)]);
 
-    private static Load Gets(int clients) => Of("get", "get, linearizable", clients, _ => [Get(isSerializable: false)]);
+    public static Load Gets(int clients) => Of("get", "get, linearizable", clients, _ => [Get(isSerializable: false)]);
+
+    public static Load Transactions(int clients) => Of("txn", "transaction: compare, put", clients, number => [Transaction(number)]);
+
+    public static Load Events(int watchers) => Of("watch", "watch, delivered events", watchers, _ => []) with { Watchers = watchers };
+
+    /// <summary>Needs the leases of <see cref="LeaseOf"/>.</summary>
+    public static Load Renewals(int clients) => Of(
+        "renew", "renew a lease", clients,
+        number => [new(Paths.LeaseKeepAlive, new LeaseKeepAliveRequest { ID = LeaseOf(number) }, responseBytesMin: 8)]);
+
+    /// <summary>Each client has its own lock. Needs the leases of <see cref="LeaseOf"/>.</summary>
+    public static Load Locks(int clients) => Of("lock", "lock and unlock", clients, LockCycle) with { IsCycle = true, CountsCycles = true };
+
+    public static long LeaseOf(int client) => client + 1;
 
     private static Load SerializableGets(int clients) =>
         Of("get-serializable", "get, serializable", clients, _ => [Get(isSerializable: true)]);
@@ -86,13 +101,24 @@ internal static class LoadList
     /// </summary>
     private static RequestTemplate[] LeaseCycle(int client)
     {
-        var (id, put) = (client + 1, PutOf(client, BeyondAllKeys));
+        var (id, put) = (LeaseOf(client), PutOf(client, BeyondAllKeys));
         put.Lease = id;
         return
         [
             new(Paths.LeaseGrant, new LeaseGrantRequest { ID = id, TTL = LeaseSeconds }, responseBytesMin: 8),
             new(Paths.Put, put, responseBytesMin: 8),
             new(Paths.LeaseRevoke, new LeaseRevokeRequest { ID = id }, responseBytesMin: 8),
+        ];
+    }
+
+    /// <summary>The key of a holder is the lock's name, followed by its lease in hexadecimal.</summary>
+    private static RequestTemplate[] LockCycle(int client)
+    {
+        var (name, lease) = ($"locks/{client}", LeaseOf(client));
+        return
+        [
+            new(Paths.Lock, new LockRequest { Name = ByteString.CopyFromUtf8(name), Lease = lease }, responseBytesMin: 8),
+            new(Paths.Unlock, new UnlockRequest { Key = ByteString.CopyFromUtf8($"{name}/{lease:x}") }, responseBytesMin: 8),
         ];
     }
 

@@ -75,6 +75,7 @@ internal sealed class LoadRun
         private readonly Random _random;
         private int _current;
         private int _responseBytes;
+        private long _earlierTicks;
 
         public Client(LoadRun run, int number)
         {
@@ -131,9 +132,14 @@ internal sealed class LoadRun
                 _run._lastFailure = Stopwatch.GetTimestamp();
                 _run._firstFailure ??= Failure;
             }
+            else if (_run._load.CountsCycles && _current + 1 < _requests.Length)
+            {
+                _earlierTicks += Elapsed;
+            }
             else
             {
-                _run.RecordSuccess(Elapsed);
+                _run.RecordSuccess(_earlierTicks + Elapsed);
+                _earlierTicks = 0;
             }
 
             if (!Choose())

@@ -18,4 +18,10 @@ internal static class Paths
     public static byte[] LeaseGrant { get; } = LoadCall.PathOf("Lease", "LeaseGrant");
 
     public static byte[] LeaseRevoke { get; } = LoadCall.PathOf("Lease", "LeaseRevoke");
+
+    public static byte[] LeaseKeepAlive { get; } = LoadCall.PathOf("Lease", "LeaseKeepAlive");
+
+    public static byte[] Lock { get; } = LoadCall.Pinned("/v3lockpb.Lock/Lock");
+
+    public static byte[] Unlock { get; } = LoadCall.Pinned("/v3lockpb.Lock/Unlock");
 }

@@ -10,4 +10,7 @@ internal enum Target
 
     /// <summary>Only the leader.</summary>
     Leader,
+
+    /// <summary>The followers, in round-robin order.</summary>
+    Followers,
 }

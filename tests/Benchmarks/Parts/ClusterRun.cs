@@ -60,7 +60,7 @@ internal sealed class ClusterRun(BenchmarkPlan plan, ServerKind kind, Results re
 
     private async Task MeasureAsync(Load load, Func<Connections, MeasurementWindow, Task<Measurement>> run)
     {
-        using var connections = await Connections.OpenAsync(Cluster, plan.Target, stop);
+        using var connections = await Connections.OpenAsync(Cluster, load.Target ?? plan.Target, stop);
         var measurement = await run(connections, new MeasurementWindow(Cluster, new DataDisk(plan.Data)));
         results.Add(kind.Name, load.Name, measurement);
         Print(load.Name, $"{measurement}");

@@ -6,16 +6,19 @@ using Raft.Benchmarks.Disturbances;
 using Raft.Benchmarks.Loads;
 using Raft.Benchmarks.Reports;
 using Raft.Benchmarks.Servers;
+using Raft.Benchmarks.Zones;
 
 namespace Raft.Benchmarks.Parts;
 
-/// <summary>Reports the figures that are worse than those of the baseline, for the bystander and in short workloads.</summary>
+/// <summary>Reports the figures that are worse than the baseline's, for the bystander, in short workloads and in three zones.</summary>
 /// <param name="only">The disturbances and workloads to run, or null for all.</param>
 internal sealed class ComparePart(BenchmarkPlan plan, string[]? only, CancellationToken stop)
 {
     private const int DefaultRounds = 3;
 
     private int Rounds => plan.Rounds ?? DefaultRounds;
+
+    private IEnumerable<Load> ZoneLoads => ZoneLoad.Compared.Where(one => one.IsSelected(only)).Select(static one => one.Load);
 
     public async Task<int> RunAsync()
     {
@@ -40,6 +43,8 @@ internal sealed class ComparePart(BenchmarkPlan plan, string[]? only, Cancellati
 
         if (plan.Loads.Count > 0)
             regressions.AddRange(await RegressionSearch.FindRegressionsAsync(Rounds, MeasureLoadsAsync));
+        if (ZoneLoads.Any())
+            regressions.AddRange(await RegressionSearch.FindRegressionsAsync(Rounds, MeasureZonesAsync));
 
         Console.WriteLine(regressions is [] ? "Nothing is worse than in the baseline." : Markdown.Table(
             [$"worse in all {Rounds} rounds", ServerKind.Baseline, ServerKind.Raft],
@@ -66,6 +71,9 @@ internal sealed class ComparePart(BenchmarkPlan plan, string[]? only, Cancellati
         ]),
     ];
 
+    private static bool IsSuspect(Load load, IReadOnlyList<string>? suspects) =>
+        suspects?.Any(name => name.Split(':')[0] == load.Name) ?? true;
+
     private ServerKind Announce(Contender build, IReadOnlyList<string>? suspects)
     {
         if (suspects is not null && build == Contender.Candidate)
@@ -79,7 +87,7 @@ internal sealed class ComparePart(BenchmarkPlan plan, string[]? only, Cancellati
         await using var run = new ClusterRun(plan, kind, results, stop);
         await run.StartAsync();
         await run.PrepareAsync();
-        foreach (var load in plan.Loads.Where(load => suspects?.Any(name => name.Split(':')[0] == load.Name) ?? true))
+        foreach (var load in plan.Loads.Where(load => IsSuspect(load, suspects)))
         {
             await run.MeasureAsync(load with { Seconds = Load.ShortSeconds });
             cells.Add(Cell.OfFailures($"{load.Name}: failed requests", results.Failures(kind.Name, load.Name)));
@@ -88,6 +96,25 @@ internal sealed class ComparePart(BenchmarkPlan plan, string[]? only, Cancellati
             cells.Add(Cell.OfLongestDelay($"{load.Name}: 99th percentile", Read(static one => one.P99Ms)));
 
             double Read(Func<Measurement, double> value) => results.Of(kind.Name, load.Name, value).Median ?? double.NaN;
+        }
+
+        return cells;
+    }
+
+    private async Task<IEnumerable<Cell>> MeasureZonesAsync(Contender build, IReadOnlyList<string>? suspects)
+    {
+        var (kind, results, cells) = (Announce(build, suspects), new Results(), new List<Cell>());
+        using var zones = new ThreeZones();
+        await using var run = new ClusterRun(plan with { Keys = ZonesPart.DefaultKeys }, kind, results, stop);
+        await zones.PlaceAsync(run.Cluster);
+        await run.StartAsync();
+        await ThreeZones.GrantLeasesAsync(run.Cluster);
+        foreach (var load in ZoneLoads.Where(load => IsSuspect(load, suspects)))
+        {
+            await run.MeasureAsync(load);
+            var median = results.Of(kind.Name, load.Name, static one => one.MedianMs).Median ?? double.NaN;
+            cells.Add(Cell.OfFailures($"{load.Name}: failed requests", results.Failures(kind.Name, load.Name)));
+            cells.Add(Cell.OfDelayInZones($"{load.Name}: median", median));
         }
 
         return cells;

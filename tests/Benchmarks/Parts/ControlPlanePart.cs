@@ -55,23 +55,26 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
             {_results.FormatSpreads()}
 
             The store has {plan.Keys:N0} pods ({small:0.#} GB).{larger} A figure without a range is from one round.
-            They are copies of {PodSamples.Count:N0} generated pods of {PodManifest.Applications} applications, as kube-apiserver has stored
-            them: {samples.AverageBytes / 1000:0.#} KB on average. They are written in batches of {PodLoad.PodsPerBatch:N0}, and each batch
-            waits for all members. Then one client replaces {PodLoad.PutsPerSecond} random pods per second
-            through the leader, and one watch receives the previous values.
             {ServerKind.LargeStoreMemory} etcd has no limit.
-
-            The data includes the history. The list has pages of {PageKeys:N0} keys. etcdctl syncs its file to the members' disk. A member's
-            time runs from its start until it serves a linearizable read. ∞ means that an operation failed, or did not finish within
-            {Limit.TotalMinutes} minutes. If a member does not catch up, the round ends there.{baseline}
+            ∞ means that an operation failed, or did not finish within {Limit.TotalMinutes} minutes.
 
             One run through a real kube-apiserver, with {ApiServerRound.Pods:N0} pods and {ApiServerRound.UpdatesPerSecond} updates
             per second:
 
             {_apiResults.FormatSpreads()}
             """);
+        var method = string.Create(CultureInfo.InvariantCulture, $"""
+            The pods are copies of {PodSamples.Count:N0} generated pods of {PodManifest.Applications} applications, as kube-apiserver has
+            stored them: {samples.AverageBytes / 1000:0.#} KB on average. They are written in batches of {PodLoad.PodsPerBatch:N0}, and
+            each batch waits for all members. Then one client replaces {PodLoad.PutsPerSecond} random pods per second
+            through the leader, and one watch receives the previous values.
+
+            The data includes the history. The list has pages of {PageKeys:N0} keys. etcdctl syncs its file to the members' disk. A member's
+            time runs from its start until it serves a linearizable read. If a member does not catch up, the round ends there.{baseline}
+            """);
         return new([.. GetTargets()], text, HasFailures: _results.HasRefusals || _apiResults.HasRefusals)
         {
+            Method = method,
             Headlines =
             [
                 Headline.Of("store on disk per GB of pods (GB)", server => Of(server, StoreSize)),

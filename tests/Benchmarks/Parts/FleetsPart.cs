@@ -26,9 +26,8 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
         await RunAsync(
             "nodes", kind => kind.ForFleet(ServerKind.AgentsPerGiB),
             (cluster, record, end) => new NodesRound(cluster, record, end).RunAsync(duration));
-        var text = string.Create(CultureInfo.InvariantCulture, $"""
-            {_figures.FormatSpreads()}
-
+        var text = _figures.FormatSpreads();
+        var method = string.Create(CultureInfo.InvariantCulture, $"""
             All connections use TLS with client certificates. Like etcd's Go client, each client connects to every member.
             This server has the advised memory: {ServerKind.GetFleetMemory(plan.Keys) >> 20:N0} MiB for the fleet, and 1 GiB for the nodes.
 
@@ -52,6 +51,7 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
             ],
             text, HasFailures: _figures.HasRefusals)
         {
+            Method = method,
             Headlines =
             [
                 Headline.Of($"serve {plan.Keys:N0} agents again after the leader is killed (s)", server =>

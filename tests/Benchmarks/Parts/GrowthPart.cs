@@ -31,10 +31,12 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
             {_small.FormatLeads($"time with {_few:N0} keys (ms)")}
 
             {_large.FormatLeads($"time with {plan.Keys:N0} keys (ms)")}
-
+            """;
+        var method = $"""
             Each size runs on a new cluster, with values of {GrowthRound.ValueBytes} B that are put in random order. Requests go to the
             leader. No count can be reused. Its time is the median of nine repetitions. A restart follows kill -9, and lasts until the
             first acknowledged write. A list of all pages has no result if it takes more than {GrowthRound.ListSecondsMax} s.
+            Otherwise, it is repeated at once, so that the second list finds the files in the page cache.
 
             The window starts with the compaction. It ends when each member's store has less than a tenth of the data, or at most
             {GrowthRound.DeletionSecondsMax} s after the compaction. etcd keeps its file, so its window is at least this server's longest
@@ -42,16 +44,19 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
             """;
         return new([.. _large.Titles.SelectMany(GetTargets)], text, HasFailures: false)
         {
+            Method = method,
             Headlines =
             [
-                Head($"snapshot of {plan.Keys:N0} keys", GrowthRound.Snapshot),
-                Head($"restart with {plan.Keys:N0} keys", GrowthRound.Restart),
-                Head("revoke a lease with 10,000 keys", GrowthRound.Revoke),
-                Head($"slowest put while {plan.Keys:N0} deletions are compacted", GrowthRound.SlowestPut),
+                .. BothSizes(GrowthRound.Snapshot, static keys => $"snapshot of {keys:N0} keys"),
+                .. BothSizes(GrowthRound.Restart, static keys => $"restart with {keys:N0} keys of {GrowthRound.ValueBytes} B"),
+                .. BothSizes(GrowthRound.Revoke, static keys => $"revoke a lease with 10,000 keys, next to {keys:N0} others"),
+                .. BothSizes(GrowthRound.SlowestPut, static keys => $"slowest put while {keys:N0} deletions are compacted"),
             ],
         };
 
-        Headline Head(string headline, string title) => Headline.Of($"{headline} (ms)", server => _large.Of(server, title));
+        IEnumerable<Headline> BothSizes(string title, Func<int, string> headline) =>
+            from keys in new[] { _few, plan.Keys }
+            select Headline.Of($"{headline(keys)} (ms)", server => With(keys).Of(server, title));
     }
 
     private IEnumerable<TargetRow> GetTargets(string title)
@@ -64,7 +69,7 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
             GrowthRound.Restart => [Ratio(1, _few), Ratio(1, plan.Keys)],
             GrowthRound.Revoke => [Ratio(1, _few), Ratio(1, plan.Keys)],
             GrowthRound.SlowestPut => [Ratio(2, plan.Keys)],
-            GrowthRound.AllPages => [Grows(13)],
+            GrowthRound.AllPagesAgain => [Grows(13)],
             GrowthRound.Delete => [Grows(12)],
             _ => [],
         };

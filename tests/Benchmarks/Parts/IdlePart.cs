@@ -31,9 +31,8 @@ internal sealed class IdlePart(BenchmarkPlan plan, CancellationToken stop)
             await RunRoundAsync(cluster, _figures.RecorderOf(kind.Name));
         }
 
-        var text = $"""
-            {_figures.FormatSpreads()}
-
+        var text = _figures.FormatSpreads();
+        var method = $"""
             The values have {KeySpace.ValueBytes} bytes. Each member lists all keys once, and the cluster then rests for
             {_rest.TotalSeconds} s. Memory is that of the member with the most. Resident memory includes the program's code, and the part of
             etcd's file that is mapped. A follower with {FewKeys:N0} keys is killed and restarted {Restarts} times, of which the median counts.
@@ -46,6 +45,7 @@ internal sealed class IdlePart(BenchmarkPlan plan, CancellationToken stop)
             ],
             text, HasFailures: false)
         {
+            Method = method,
             Headlines = [Headline.Of("anonymous memory of an idle member (MiB)", server => _figures.Of(server, FewKeysMemory))],
         };
     }

@@ -45,24 +45,32 @@ internal sealed class ListsPart(BenchmarkPlan plan, string apiServer, Cancellati
                 await cluster.DisposeAsync();
         }
 
-        var text = $"""
-            {_results.FormatLeads($"{plan.Keys:N0} keys")}
-
+        var text = _results.FormatLeads($"{plan.Keys:N0} keys");
+        var method = $"""
             The pods are those of the [large control plane](#a-large-control-plane), written in random order. The clusters are idle, and
             take turns in {plan.Rounds ?? Rounds} rounds, after one to warm up. One client lists through the leader, and decodes the pages.
             For the p99, the lists are repeated while another client sends {PutsPerSecond} small puts per second. The values of 4 KiB are
             written twice, and a round takes the median of five lists of their keys. Each RangeStream directly follows a list in the
             largest pages, with which it is compared. etcd has this call from 3.7 on.
             """;
-        var targets = Pages.SelectMany(static page => new[] { Title(page, Time), Title(page, Cpu) }).Append(KeysTitle)
+
+        // Even without compression, a lookup for each value costs more than etcd's copy from mapped memory. So etcd is no target for the
+        // CPU time, or for the largest pages, in which it does not count the remaining keys repeatedly.
+        var targets = new[] { Title(PageKeys, Time), KeysTitle }
             .Select(title => TargetRow.AtMost(1, title, _results.RatioTo(ServerKind.Etcd, title)))
             .Append(TargetRow.AtMost(StreamToRangeMax, StreamToRangeTitle, _results.Of(ServerKind.Raft, StreamToRangeTitle)));
         return new([.. targets], text, HasFailures: false)
         {
-            Headlines = [Head($"list {plan.Keys:N0} pods in pages of {Pages[^1]:N0} (ms)", Time), Head($"the same: {Cpu}", Cpu)],
+            Method = method,
+            Headlines =
+            [
+                Head($"list {plan.Keys:N0} pods in pages of {Pages[^1]:N0} (ms)", Title(Pages[^1], Time)),
+                Head($"the same: {Cpu}", Title(Pages[^1], Cpu)),
+                Head($"list {plan.Keys:N0} pods through RangeStream (ms)", $"{StreamTitle}: {Time}"),
+            ],
         };
 
-        Headline Head(string title, string figure) => Headline.Of(title, server => _results.Of(server, Title(Pages[^1], figure)));
+        Headline Head(string title, string figure) => Headline.Of(title, server => _results.Of(server, figure));
     }
 
     private static string Title(int page, string figure) => $"pods in pages of {page:N0}: {figure}";

@@ -25,9 +25,8 @@ internal sealed class MigrationPart(BenchmarkPlan plan, string apiServer, string
         var far = await new MigrationRound(plan, distant, samples, agentProgram, stop).RunAsync().WaitAsync(RoundTimeout, stop);
 
         var rows = near.Keys.Select(title => new[] { title, Figure.Format(near[title]), Figure.Format(far[title]) });
-        var text = string.Create(CultureInfo.InvariantCulture, $"""
-            {Markdown.Table(["measurement", "nearby", "distant"], rows)}
-
+        var text = Markdown.Table(["measurement", "nearby", "distant"], rows);
+        var method = string.Create(CultureInfo.InvariantCulture, $"""
             One run each. A client replaces {MigrationRound.PutsPerSecond} pods per second in three etcd members, and compacts every minute.
             The standby's three members and the agent share the machine with them. All processes have the same priority.
 
@@ -42,7 +41,10 @@ internal sealed class MigrationPart(BenchmarkPlan plan, string apiServer, string
             """);
         return new(
             [.. GetTargets("nearby", near), .. GetTargets("distant", far)], text,
-            HasFailures: near[MigrationRound.Differences] + far[MigrationRound.Differences] > 0);
+            HasFailures: near[MigrationRound.Differences] + far[MigrationRound.Differences] > 0)
+        {
+            Method = method,
+        };
 
         string Describe(MigrationSetup setup) => string.Create(
             CultureInfo.InvariantCulture,

@@ -36,9 +36,8 @@ internal sealed class StorePart(BenchmarkPlan plan, string tool, string[]? only,
                 await OnNewClusterAsync(kind, (_, round) => round.MixAsync(_duration, Interval));
         }
 
-        var text = $"""
-            {_results.FormatLeads("workload")}
-
+        var text = _results.FormatLeads("workload");
+        var method = $"""
             The `benchmark` tool of etcd 3.4 sends the puts to all members. It needs much CPU time itself, which moves the leads in
             throughput closer to 1. It also repeats one value, which compresses well. The row for disk writes therefore has its own puts,
             each with new random bytes, and counts all members until they are idle.
@@ -58,6 +57,7 @@ internal sealed class StorePart(BenchmarkPlan plan, string tool, string[]? only,
         var lockTarget = TargetRow.AtMost(2, StoreRound.LockTitle, _results.Of(ServerKind.Raft, StoreRound.LockTitle));
         return new([.. targets, lockTarget], text, HasFailures: false)
         {
+            Method = method,
             Headlines = [Headline.Of("written to disk per put of 4 KiB (KiB)", server => _results.Of(server, StoreRound.DiskTitle))],
         };
     }

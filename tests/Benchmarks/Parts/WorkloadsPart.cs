@@ -36,7 +36,9 @@ internal sealed class WorkloadsPart(BenchmarkPlan plan, CancellationToken stop)
                 Throughput("events/s, 1,000 streams that watch one key", "watch-1000"),
                 Headline.Of(
                     $"memory with {plan.Keys:N0} small keys (MiB)", server => _results.Of(server, "get-64", static one => one.ResidentMiB)),
-                Headline.Of("restart with these keys (ms)", server => _results.Milliseconds(server, Moment.RestartWithData)),
+                Headline.Of(
+                    $"restart with {plan.Keys:N0} keys of {KeySpace.ValueBytes} B (ms)",
+                    server => _results.Milliseconds(server, Moment.RestartWithData)),
             ],
         };
 

@@ -11,6 +11,9 @@ internal sealed record PartReport(IReadOnlyList<TargetRow> Targets, string Text,
     /// <summary>The rows for the table and the chart at the top of the page.</summary>
     public IReadOnlyList<Headline> Headlines { get; init; } = [];
 
+    /// <summary>The Markdown text under "Methods", at the end of the page. Empty if a few lines of <see cref="Text"/> say it all.</summary>
+    public string Method { get; init; } = "";
+
     /// <summary>Further tables, which are printed but not published.</summary>
     public string Details { get; init; } = "";
 

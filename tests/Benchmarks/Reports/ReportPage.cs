@@ -7,14 +7,25 @@ using Raft.Benchmarks.Servers;
 namespace Raft.Benchmarks.Reports;
 
 /// <summary>
-/// Updates <c>docs/benchmarks.md</c>. The page has a generated block for each part, and one for the headlines. Its headings, and the
-/// explanations around the blocks, are written by hand. The README has a block for the headlines too.
+/// Updates <c>docs/benchmarks.md</c>. The page has a generated block for each part, one for each longer method, and one for the headlines.
+/// Its headings, and the explanations around the blocks, are written by hand. The README has a block with some of the headlines.
 /// </summary>
 internal sealed partial class ReportPage(string text)
 {
     private const string Headlines = "headlines";
 
     private static readonly string[] Header = ["measurement", ServerKind.Raft, ServerKind.Etcd, "lead", "etcd's version", "part"];
+
+    /// <summary>The README's headlines: common sizes, and the worst row against etcd, whose reason the README gives.</summary>
+    private static readonly string[] ReadmeTitles =
+    [
+        "three zones: put through the leader, 32 clients (ms)",
+        "three zones: renew a lease through the leader, 1 client (ms)",
+        "linearizable gets/s, 64 clients",
+        "puts/s, 64 clients",
+        "events/s, 1,000 streams that watch one key",
+        "memory with 100,000 small keys (MiB)",
+    ];
 
     public string Text => text;
 
@@ -25,12 +36,22 @@ internal sealed partial class ReportPage(string text)
 
     /// <summary>Replaces the results of one part, and keeps those of the others.</summary>
     /// <param name="setup">A paragraph about the builds and the machine.</param>
-    public ReportPage Update(Part part, PartReport report, string setup) =>
-        Replace(NameOf(part), report.Format(setup)).UpdateHeadlines(NameOf(part), report);
+    public ReportPage Update(Part part, PartReport report, string setup)
+    {
+        var name = NameOf(part);
+        var page = Replace(name, report.Format(setup));
+        if (report.Method.Length > 0)
+            page = page.Replace($"{name}-method", report.Method);
+        return page.UpdateHeadlines(name, report);
+    }
 
-    /// <summary>Returns the README with this page's headlines, without their links.</summary>
-    public string UpdateReadme(string readme) =>
-        new ReportPage(readme).Replace(Headlines, Markdown.Table(Header[..^1], HeadlineRows.Select(static row => row[..^1]))).Text;
+    /// <summary>Returns the README with its selection of this page's headlines, without their links.</summary>
+    public string UpdateReadme(string readme)
+    {
+        var rows = HeadlineRows.Where(static row => ReadmeTitles.Contains(row[0]));
+        var table = Markdown.Table(Header[..^1], rows.Select(static row => row[..^1]));
+        return new ReportPage(readme).Replace(Headlines, table).Text;
+    }
 
     public string DrawChart() =>
         LeadChart.Draw([.. HeadlineRows.Select(static row => ($"{row[0]}; etcd {row[4]}", Figure.Parse(row[3])))]);

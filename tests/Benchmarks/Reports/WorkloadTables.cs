@@ -35,12 +35,12 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
     public string Write() => $"""
         {Summarize()}
 
-        Cells with several values list {string.Join(" / ", DurableServers)}. Memory is the highest resident size of a member.
+        {ListMoments(DurableServers)}
+
+        Memory is the highest resident size of a member.
         {plan.LoadSetup}
         A single client calls the leader. Each round starts a new cluster, and warms it up with {LoadList.PreparationRequests:N0} requests.
         Reads run before writes, and the history is not compacted, so a faster server accumulates more of it.
-
-        {ListMoments(DurableServers)}
         """;
 
     public string WriteDetails() => $"""
@@ -59,7 +59,10 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
         """;
 
     private string Summarize() => Markdown.Table(
-        ["workload", "clients", "rounds", "requests/s", "lead over etcd", "p99 (ms)", "server CPU (µs)", "memory (MiB)"],
+        [
+            "workload", "clients", "rounds", PerServer("requests/s"), "lead over etcd",
+            PerServer("p99 (ms)"), PerServer("server CPU (µs)"), PerServer("memory (MiB)"),
+        ],
         from load in plan.Loads
         let seconds = results.Of(ServerKind.Raft, load.Name, static one => one.Resources.Time.TotalSeconds)
         where seconds.Rounds > 0
@@ -69,6 +72,8 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
             FormatLead(ServerKind.Etcd, load, Leads[0]), Medians(load, static one => one.P99Ms),
             Medians(load, static one => one.ServerCpuUs), Medians(load, static one => one.ResidentMiB),
         ]);
+
+    private string PerServer(string column) => $"{column}: {string.Join(" / ", DurableServers)}";
 
     private string Medians(Load load, Func<Measurement, double> value) =>
         string.Join(" / ", DurableServers.Select(server => results.Of(server, load.Name, value).FormatMedian()));

@@ -104,6 +104,9 @@ internal sealed class MeasuredCluster(ServerKind kind, DirectoryInfo data, int s
 
     public Task PutAsync(LocalMember member, TimeSpan timeout) => PutAsync(_cluster.GetChannel(member), timeout);
 
+    public async Task GrantLeaseAsync(long id, TimeSpan time) =>
+        await new Lease.LeaseClient(_cluster.GetChannel(Members[0])).LeaseGrantAsync(new() { ID = id, TTL = (long)time.TotalSeconds });
+
     public Task<ResponseHeader> GetHeaderAsync() => ReadAsync(Members[0]);
 
     /// <summary>Uses a linearizable read to wait until a member has applied all acknowledged writes.</summary>

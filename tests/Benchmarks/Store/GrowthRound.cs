@@ -15,16 +15,17 @@ internal sealed class GrowthRound(
     MeasuredCluster cluster, int keys, Action<string, double> record, TimeSpan etcdWindow, CancellationToken stop)
 {
     public const string FirstPage = "first page of 500 keys";
-    public const string Count = "count";
-    public const string FirstKey = "limit 1 in a transaction";
+    public const string Count = "count all keys";
+    public const string FirstKey = "get the first key in a transaction";
     public const string Restart = "restart of all members";
     public const string Snapshot = "snapshot";
     public const string Delete = "delete all keys";
     public const string Compact = "compact these deletions";
-    public const string Window = "window: until the files are deleted";
+    public const string Window = "window from the compaction until files are deleted";
     public const string SlowestPut = "slowest other put in that window";
     public const string Revoke = "revoke a lease with 10,000 further keys";
     public const string AllPages = "all pages of 500 keys";
+    public const string AllPagesAgain = "all pages again";
     public const int ValueBytes = 1024;
 
     public const int ListSecondsMax = 45;
@@ -40,7 +41,7 @@ internal sealed class GrowthRound(
             if (isSelected("counts"))
                 await CountAsync(client);
             if (isSelected("pages"))
-                await ListAsync();
+                await ListTwiceAsync();
             if (isSelected("snapshot"))
                 await MeasureOnceAsync(Snapshot, () => ReadSnapshotAsync(client));
             if (isSelected("revoke"))
@@ -75,19 +76,29 @@ internal sealed class GrowthRound(
         });
     }
 
+    /// <summary>The first list may have to read the files from the disk. The second one shows the server's own work.</summary>
+    private async Task ListTwiceAsync()
+    {
+        var isComplete = await TryListAsync(AllPages);
+        if (isComplete)
+            await TryListAsync(AllPagesAgain);
+    }
+
     /// <summary>Records nothing if the list is too slow. etcd would need six minutes for a million keys.</summary>
-    private async Task ListAsync()
+    private async Task<bool> TryListAsync(string title)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         using var client = new StoreClient(await cluster.GetLeaderAsync(), limit.Token);
         limit.CancelAfter(TimeSpan.FromSeconds(ListSecondsMax));
         try
         {
-            await MeasureOnceAsync(AllPages, async () => Expect(keys, (await client.ListAsync(Prefix)).Count));
+            await MeasureOnceAsync(title, async () => Expect(keys, (await client.ListAsync(Prefix)).Count));
+            return true;
         }
         catch (RpcException) when (limit.IsCancellationRequested)
         {
             stop.ThrowIfCancellationRequested();
+            return false;
         }
     }
 
