@@ -13,7 +13,8 @@ internal static class PasswordCheck
     /// <summary>Returns the reason for rejecting the login, or null if the password is correct.</summary>
     /// <exception cref="Grpc.Core.RpcException">Too many logins are pending.</exception>
     public static async Task<StoreError?> RunAsync(
-        AuthState auth, PasswordHashing passwords, AuthenticateRequest request, Call call, CancellationToken cancellation)
+        AuthState auth, PasswordHashing passwords, KnownPasswords known, AuthenticateRequest request, Call call,
+        CancellationToken cancellation)
     {
         if (!auth.IsEnabled)
         {
@@ -21,8 +22,7 @@ internal static class PasswordCheck
         }
 
         var user = auth.FindUser(request.Name);
-        var isCorrect = await passwords.MatchesAsync(
-            request.Password, user?.PasswordHash.Memory ?? default, call.Caller, call.Deadline, cancellation);
+        var isCorrect = await passwords.MatchesAsync(request.Password, user, known, call.Caller, call.Deadline, cancellation);
         return isCorrect ? null
             : user is { NoPassword: true } ? AuthError.NoPasswordUser
             : AuthError.Failed;

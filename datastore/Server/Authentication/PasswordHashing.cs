@@ -2,6 +2,8 @@
 
 using System.Text;
 using BCrypt.Net;
+using Google.Protobuf;
+using Raft.Protocol.V1;
 using Raft.Server.Limits;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -23,13 +25,14 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
     private readonly FairLimiter _hashes = new(limits.PasswordHashes);
 
     /// <summary>etcd's client logs in for each stream, so a whole fleet can be waiting. It must leave most calls to others.</summary>
-    private readonly FairLimiter _waiting = new(limits.WaitingLogins);
+    private readonly WaitingRoom _waiting = new(limits.WaitingLogins);
 
     /// <summary>
-    /// A well-formed dummy hash with the configured cost. Passwords for unknown users are checked against this hash, so that timing does
-    /// not reveal which users exist.
+    /// Has a well-formed dummy hash with the configured cost. Passwords for unknown users are checked against this hash, so that timing
+    /// does not reveal which users exist.
     /// </summary>
-    private readonly string _unknownUsersHash = $"$2a${bcryptCost:00}${new string('.', 53)}";
+    private readonly UserRecord _unknownUser =
+        new() { PasswordHash = ByteString.CopyFromUtf8($"$2a${bcryptCost:00}${new string('.', 53)}") };
 
     /// <summary>The durations of the last two hashes. Concurrent hashes can overwrite each other's, which does no harm.</summary>
     private TimeSpan _last, _previous;
@@ -44,32 +47,30 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
     /// </summary>
     /// <param name="cancellation">Removes the operation from the queue.</param>
     /// <exception cref="Grpc.Core.RpcException">Too many hashes are pending.</exception>
-    public async Task<string?> HashAsync(string password, Caller caller, CancellationToken cancellation) =>
-        Encoding.UTF8.GetByteCount(password) > PasswordBytesMax
-            ? null
-            : Convert.ToBase64String(Encoding.ASCII.GetBytes(
-                await RunAsync(caller, login: null, () => Bcrypt.HashPassword(password, bcryptCost), cancellation)));
+    public async Task<string?> HashAsync(string password, Caller caller, CancellationToken cancellation)
+    {
+        if (Encoding.UTF8.GetByteCount(password) > PasswordBytesMax)
+        {
+            return null;
+        }
+
+        using var turn = await WaitForTurnAsync(caller, cancellation);
+        var hash = await RunAsync(() => Bcrypt.HashPassword(password, bcryptCost));
+        return Convert.ToBase64String(Encoding.ASCII.GetBytes(hash));
+    }
 
     /// <summary>Whether the password is correct.</summary>
-    /// <param name="hash">
-    /// The user's password hash, or empty if the user does not exist or has no password. The check takes the same time in either case, so
-    /// that its timing does not reveal which users exist.
+    /// <param name="user">
+    /// Null if the user does not exist. A failed check takes the same time then, and for a user without a password, so that its timing
+    /// does not reveal which users exist.
     /// </param>
     /// <param name="login">The deadline of a login. Null for other calls, which are never refused for lack of time.</param>
     /// <param name="cancellation">Removes the operation from the queue.</param>
     /// <exception cref="Grpc.Core.RpcException">Too many hashes are pending.</exception>
     public async Task<bool> MatchesAsync(
-        string password, ReadOnlyMemory<byte> hash, Caller caller, CallDeadline? login, CancellationToken cancellation)
+        string password, UserRecord? user, KnownPasswords known, Caller caller, CallDeadline? login, CancellationToken cancellation)
     {
-        var text = hash.IsEmpty ? _unknownUsersHash : Encoding.ASCII.GetString(hash.Span);
-        return await RunAsync(caller, login, () => matches(password, text), cancellation) && !hash.IsEmpty;
-    }
-
-    /// <summary>Computes a hash on its own thread, so that it does not occupy the thread pool.</summary>
-    private async Task<T> RunAsync<T>(Caller caller, CallDeadline? login, Func<T> hash, CancellationToken cancellation)
-    {
-        using var permit = await _waiting.HoldPlaceAsync(
-            caller, amount: 1, LimitErrors.TooManyLogins, ended => _hashes.AcquireAsync(caller, amount: 1, ended), cancellation);
+        using var turn = await WaitForTurnAsync(caller, cancellation);
 
         // Under overload, the oldest login is about to time out. If each hash went to such a login, none would complete.
         if (_hashes.HasWaiters && login?.Remaining < _last + _previous)
@@ -77,6 +78,30 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
             throw _hashes.Limit.Refuse(caller, LimitErrors.TooManyLogins);
         }
 
+        // From here on, a wrong password always costs a hash. Any earlier, a wait or a refusal would reveal a wrong guess for free.
+        var record = user is { PasswordHash.IsEmpty: false } ? user : _unknownUser;
+        if (known.Contains(record, password))
+        {
+            return true;
+        }
+
+        var hash = Encoding.ASCII.GetString(record.PasswordHash.Span);
+        var isMatch = await RunAsync(() => matches(password, hash));
+        if (!isMatch || ReferenceEquals(record, _unknownUser))
+        {
+            return false;
+        }
+
+        known.Add(record, password);
+        return true;
+    }
+
+    private async Task<IDisposable> WaitForTurnAsync(Caller caller, CancellationToken cancellation) => await _waiting.HoldPlaceAsync(
+        caller, amount: 1, LimitErrors.TooManyLogins, ended => _hashes.AcquireAsync(caller, amount: 1, ended), cancellation);
+
+    /// <summary>Computes a hash on its own thread, so that it does not occupy the thread pool.</summary>
+    private async Task<T> RunAsync<T>(Func<T> hash)
+    {
         var started = time.GetTimestamp();
         var result = await Task.Factory.StartNew(hash, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         (_previous, _last) = (_last, time.GetElapsedTime(started));

@@ -15,10 +15,10 @@ namespace Raft.Server.Dispatch;
 /// <summary>Admits each call before its request is decoded, and reports its end.</summary>
 internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limiter, ResponseBudget responses, CallReports reports)
 {
-    /// <summary>Returns the reason for refusing a call, or null. Dispose the place when an admitted call completes.</summary>
-    public Status? Admit(Call call, HttpContext context, out CallLimiter.Place place)
+    /// <summary>Returns the reason for refusing a call, or null. Dispose of <paramref name="open"/> when the call completes.</summary>
+    public Status? Admit(Call call, HttpContext context, out CallLimiter.OpenCall open)
     {
-        place = default;
+        open = default;
         reports.Begin(call, context);
         if (call.Policy.Access == Access.Peer)
             return null;
@@ -32,7 +32,7 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
         // A retry after a timeout can have a timeout of zero. gRPC for ASP.NET Core would run it without any deadline.
         if (!call.IsJson && context.Request.Headers.GrpcTimeout.Count > 0 && call.Deadline.Timeout == TimeSpan.Zero)
             return CallDeadline.Exceeded;
-        return limiter.TryStart(call, context, out place) ? null : call switch
+        return limiter.TryStart(call, context, out open) ? null : call switch
         {
             { IsJson: false, Policy.ShortName: "Watch/Watch" } => LimitErrors.TooManyWatchStreams,
             { Policy.ShortName: "Auth/Authenticate" } => LimitErrors.TooManyLogins,
@@ -46,7 +46,7 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
         var call = Call.Begin(context, policy);
         metrics?.Start(context);
         var serving = Task.CompletedTask;
-        if (Admit(call, context, out var place) is { } refusal)
+        if (Admit(call, context, out var open) is { } refusal)
         {
             EarlyRejection.Respond(context, refusal);
             if (refusal.Equals(LimitErrors.TooManyWatchStreams))
@@ -65,16 +65,16 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
         }
 
         if (!serving.IsCompletedSuccessfully || ResponseBudget.HasLargeUnsentResponse(context))
-            return AwaitEndAsync(serving, call, context, metrics, place);
+            return AwaitEndAsync(serving, call, context, metrics, open);
 
-        using (place)
+        using (open)
             End(call, context, metrics);
         return serving;
     }
 
-    private async Task AwaitEndAsync(Task serving, Call call, HttpContext context, MethodMetrics? metrics, CallLimiter.Place place)
+    private async Task AwaitEndAsync(Task serving, Call call, HttpContext context, MethodMetrics? metrics, CallLimiter.OpenCall open)
     {
-        using (place)
+        using (open)
         {
             try
             {

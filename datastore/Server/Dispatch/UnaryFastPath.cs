@@ -40,7 +40,7 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
         var body = context.Request.BodyReader;
         var call = Call.Of(context);
         var deadline = headers.GrpcTimeout.Count == 0 ? null : call.Deadline;
-        if (!HttpProtocol.IsHttp2(context.Request.Protocol) || headers.ContentType is not [EarlyRejection.ContentType]
+        if (!HttpProtocol.IsHttp2(context.Request.Protocol) || !GrpcContentType.IsProtobuf(headers.ContentType)
             || deadline is { Timeout: null } || !body.TryRead(out var read))
         {
             return next(context);
@@ -89,7 +89,7 @@ internal sealed class UnaryFastPath<TRequest, TResponse>(
             else
             {
                 var (response, message) = (context.Response, call.Response = (IMessage)result);
-                response.Headers.ContentType = EarlyRejection.ContentType;
+                response.Headers.ContentType = GrpcContentType.Default;
                 await response.StartAsync();
                 MessageFrame.Write(response.BodyWriter, message, message.CalculateSize());
             }

@@ -71,7 +71,7 @@ internal static class GatewayEndpoints
 
         var call = Call.Begin(context, target.Policy);
         call.IsJson = true;
-        if (entry.Admit(call, context, out var place) is { } refusal)
+        if (entry.Admit(call, context, out var open) is { } refusal)
         {
             var metrics = context.RequestServices.GetRequiredService<GrpcMetrics>().Find(target.Endpoint);
             metrics?.Start(context);
@@ -80,7 +80,7 @@ internal static class GatewayEndpoints
             return;
         }
 
-        using (place)
+        using (open)
         {
             await (isWebSocket ? GatewayWebSocket.ServeAsync(context, serve) : serve());
         }

@@ -163,7 +163,7 @@ internal sealed class LocalCall : IHttpResponseTrailersFeature, IHttpRequestLife
     private static IHeaderDictionary CreateHeaders(IHeaderDictionary outer)
     {
         IHeaderDictionary headers = new HeaderDictionary();
-        (headers.ContentType, headers.TE) = ("application/grpc", "trailers");
+        (headers.ContentType, headers.TE) = (GrpcContentType.Default, "trailers");
         if (outer.Authorization.Count > 0)
         {
             headers.Authorization = outer.Authorization;

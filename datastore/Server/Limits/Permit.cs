@@ -8,7 +8,7 @@ internal sealed class Permit(FairLimiter limiter, Caller? caller) : IDisposable
     /// <summary>How often a waiting call looks for clients that have stopped reading. A call that gets its turn sooner ends none.</summary>
     public static readonly TimeSpan StallCheckInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The memory of an ended send can go to a call further ahead in the queue.</summary>
+    /// <summary>The interval after a send has been ended. It is short, because that memory can go to a call further ahead.</summary>
     private static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(10);
 
     public Limit Limit => limiter.Limit;
@@ -19,10 +19,10 @@ internal sealed class Permit(FairLimiter limiter, Caller? caller) : IDisposable
     public long Amount { get; internal set; }
 
     /// <summary>Takes more if that needs no wait. Always succeeds if no other permit holds anything.</summary>
-    public bool TryGrow(long amount) => amount <= 0 || limiter.TryGrow(this, amount, isSpare: false);
+    public bool TryGrow(long amount) => amount <= 0 || limiter.TryGrow(this, amount);
 
     /// <summary>Takes more for something that the call can do without, if no other call is likely to miss it.</summary>
-    public bool TryGrowIntoSpare(long amount) => amount <= 0 || limiter.TryGrow(this, amount, isSpare: true);
+    public bool TryGrowIntoSpare(long amount) => amount <= 0 || limiter.TryGrowIntoSpare(this, amount);
 
     /// <summary>Takes more at the call's turn, and ends the stalled sends that are in its way. Returns false on timeout.</summary>
     /// <param name="isTimeoutPerMove">Whether the timeout starts again whenever the queue moves.</param>
@@ -32,11 +32,14 @@ internal sealed class Permit(FairLimiter limiter, Caller? caller) : IDisposable
         long amount, TimeSpan timeout, TimeProvider time, CancellationToken cancellation, bool isTimeoutPerMove = false,
         TimeSpan waited = default)
     {
-        return TryGrow(amount) || await limiter.WaitAsync(this, amount, WatchAsync, cancellation);
+        if (TryGrow(amount))
+            return true;
+        return await limiter.WaitAsync(this, amount, WatchAsync, cancellation);
 
         async Task WatchAsync(Task turn)
         {
-            var (started, releases) = (time.GetTimestamp(), limiter.Releases);
+            var started = time.GetTimestamp();
+            var releases = limiter.Releases;
             var interval = waited < StallCheckInterval ? StallCheckInterval - waited : TimeSpan.Zero;
             while (waited + time.GetElapsedTime(started) < timeout)
             {
@@ -44,11 +47,13 @@ internal sealed class Permit(FairLimiter limiter, Caller? caller) : IDisposable
                 if (turn.IsCompleted || cancellation.IsCancellationRequested)
                     return;
 
-                var ended = limiter.FindStalled(this, time.GetTimestamp()).FindAll(static stalled => stalled.Limits.TryEndSends());
-                ended.ForEach(Limit.Refuse);
-                interval = ended.Count > 0 ? RecheckInterval : StallCheckInterval;
+                var hasEndedSends = EndStalledSends(time.GetTimestamp());
+                interval = hasEndedSends ? RecheckInterval : StallCheckInterval;
                 if (isTimeoutPerMove && limiter.Releases != releases)
-                    (started, releases) = (time.GetTimestamp(), limiter.Releases);
+                {
+                    started = time.GetTimestamp();
+                    releases = limiter.Releases;
+                }
             }
         }
     }
@@ -60,4 +65,18 @@ internal sealed class Permit(FairLimiter limiter, Caller? caller) : IDisposable
     }
 
     public void Dispose() => Release(Amount);
+
+    /// <summary>Ends the calls that <see cref="StalledSends"/> chooses, outside the limiter's lock. Returns whether any ended.</summary>
+    private bool EndStalledSends(long now)
+    {
+        List<Caller> ended = [];
+        foreach (var stalled in limiter.FindStalled(this, now))
+        {
+            if (stalled.Limits.TryEndSends())
+                ended.Add(stalled);
+        }
+
+        ended.ForEach(Limit.Refuse);
+        return ended.Count > 0;
+    }
 }

@@ -36,7 +36,7 @@ internal sealed class UnaryListWriter(HttpContext context) : ListWriter
         }
 
         (_missing, _isSmall) = (bytes, length < ResponseBudget.LargeBytes);
-        context.Response.Headers.ContentType = EarlyRejection.ContentType;
+        context.Response.Headers.ContentType = GrpcContentType.Default;
         return StartMessageAsync(head, (int)length);
     }
 

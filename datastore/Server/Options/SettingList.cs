@@ -294,7 +294,7 @@ internal static class SettingList
             ZeroIsDefault = true,
         },
         new(
-            "bcrypt-cost", "10", "The bcrypt cost for hashing passwords, from 4 to 31. Each increment doubles the login time.",
+            "bcrypt-cost", "10", "The bcrypt cost for hashing passwords, from 4 to 31. Each increment doubles the time of a hash.",
             (o, v) => o with { BcryptCost = (int)Number(v, 4, 31) })
         {
             ZeroIsDefault = true,

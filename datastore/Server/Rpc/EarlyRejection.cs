@@ -9,11 +9,9 @@ namespace Raft.Server.Rpc;
 /// <summary>Rejects a call before its response has started, with a Trailers-Only response.</summary>
 internal static class EarlyRejection
 {
-    public const string ContentType = "application/grpc";
-
     public static void Respond(HttpContext context, Status status)
     {
-        context.Response.ContentType = ContentType;
+        context.Response.ContentType = GrpcContentType.Default;
         SetStatus(context.Response.Headers, status);
     }
 

@@ -8,17 +8,16 @@ namespace Raft.Server.Rpc;
 /// </summary>
 internal static class RequestMetadata
 {
-    /// <summary>Returns the value of a metadata key, or null if the client has not sent it.</summary>
+    /// <summary>
+    /// Returns the value of a metadata key, or null if the client has not sent it. As in etcd, the first of several values counts: with
+    /// TLS, python-etcd3 sends its token twice.
+    /// </summary>
     public static string? FindMetadata(this HttpContext context, string name) =>
-        context.Request.Headers.TryGetValue(name, out var value) ? value.ToString() : null;
+        context.Request.Headers.TryGetValue(name, out var values) && values is [var first, ..] ? first : null;
 
     /// <summary>Returns the API version that etcd's Go client announces, such as 3.6, or null.</summary>
     public static string? FindClientVersion(this HttpContext context) => context.FindMetadata("client-api-version");
 
-    /// <summary>
-    /// Whether the client sent <c>hasleader: true</c>, which makes requests fail instead of waiting when there is no leader. As in etcd,
-    /// only the first value is used if the client sends several.
-    /// </summary>
-    public static bool RequiresLeader(this HttpContext context) =>
-        context.Request.Headers.TryGetValue("hasleader", out var values) && values is ["true", ..];
+    /// <summary>Whether the client sent <c>hasleader: true</c>, so that its requests fail instead of waiting for a leader.</summary>
+    public static bool RequiresLeader(this HttpContext context) => context.FindMetadata("hasleader") == "true";
 }

@@ -58,10 +58,13 @@ internal static class SessionMetadata
 
     private static ulong? Number(HttpContext context, string name, ulong smallest)
     {
-        if (context.FindMetadata(name) is not { } text)
+        if (!context.Request.Headers.TryGetValue(name, out var values))
         {
             return null;
         }
+
+        // Several values are joined with commas, and so are rejected.
+        var text = values.ToString();
 
         // Check the digits explicitly, because TryParse ignores trailing null characters.
         return !text.AsSpan().ContainsAnyExceptInRange('0', '9')

@@ -15,7 +15,7 @@ internal static class UnimplementedMethods
     /// <summary>Middleware for requests without an endpoint.</summary>
     public static Task RejectAsync(HttpContext context, RequestDelegate next)
     {
-        if (context.Request.ContentType?.StartsWith(EarlyRejection.ContentType, StringComparison.Ordinal) != true)
+        if (!GrpcContentType.IsGrpc(context.Request.ContentType))
         {
             return next(context);
         }

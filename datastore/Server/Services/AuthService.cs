@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
@@ -35,6 +36,9 @@ internal sealed class AuthService(
 
     private static readonly Status CannotIssue = new(StatusCode.Unknown, "auth: token signing attempted with verify-only key");
 
+    /// <summary>A member that forms a new cluster gets a new store, with other users.</summary>
+    private readonly ConditionalWeakTable<ConcurrentStore, KnownPasswords> _known = [];
+
     public override Task<AuthEnableResponse> AuthEnable(AuthEnableRequest request, ServerCallContext context) =>
         ChangeAsync<AuthEnableResponse>(
             new Command { AuthEnable = request }, context, static (response, header) => response.Header = header);
@@ -69,7 +73,7 @@ internal sealed class AuthService(
             var auth = GetAuth(member);
             if (verified is null || verified != auth.FindPasswordStamp(request.Name))
             {
-                await CheckPasswordAsync(auth, request, context);
+                await CheckPasswordAsync(auth, GetKnownPasswords(member), request, context);
                 verified = auth.FindPasswordStamp(request.Name);
             }
 
@@ -149,11 +153,12 @@ internal sealed class AuthService(
     /// <summary>Changes a user's password only if it differs, and returns whether it did.</summary>
     public async Task<bool> EnsurePasswordAsync(string name, string password, ServerCallContext context)
     {
-        var user = GetAuth(host.Require()).FindUser(name) ?? throw RpcErrors.Create(AuthError.UserNotFound);
+        var member = host.Require();
+        var user = GetAuth(member).FindUser(name) ?? throw RpcErrors.Create(AuthError.UserNotFound);
         var isCurrent = password.Length == 0 || user.PasswordHash.IsEmpty
             ? password.Length == 0 && user.PasswordHash.IsEmpty
             : await passwords.MatchesAsync(
-                password, user.PasswordHash.Memory, Call.Of(context).Caller, login: null, context.CancellationToken);
+                password, user, GetKnownPasswords(member), Call.Of(context).Caller, login: null, context.CancellationToken);
         if (isCurrent)
         {
             return false;
@@ -247,13 +252,15 @@ internal sealed class AuthService(
         return view.Auth;
     }
 
+    private KnownPasswords GetKnownPasswords(RunningMember member) => _known.GetOrAdd(member.Node.Store, static store => new(store));
+
     /// <summary>
     /// Verifies the password. Failed logins are logged only for existing users, because people sometimes type their password into the user
     /// name field.
     /// </summary>
-    private async Task CheckPasswordAsync(AuthState auth, AuthenticateRequest request, ServerCallContext context)
+    private async Task CheckPasswordAsync(AuthState auth, KnownPasswords known, AuthenticateRequest request, ServerCallContext context)
     {
-        var rejection = await PasswordCheck.RunAsync(auth, passwords, request, Call.Of(context), context.CancellationToken);
+        var rejection = await PasswordCheck.RunAsync(auth, passwords, known, request, Call.Of(context), context.CancellationToken);
         if (rejection == AuthError.Failed && auth.FindUser(request.Name) is not null)
         {
             logger.WrongPassword(request.Name);

@@ -13,10 +13,10 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, str
 {
     private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Returns whether a call is admitted. Dispose its place when it completes.</summary>
-    public bool TryStart(Call call, HttpContext context, out Place place)
+    /// <summary>Returns whether a call is admitted. Dispose of <paramref name="open"/> when it completes.</summary>
+    public bool TryStart(Call call, HttpContext context, out OpenCall open)
     {
-        place = default;
+        open = default;
         var (holder, isStream) = (call.Caller.Holder!, call.Policy.Has(MethodTraits.Lasting));
         if ((isStream || holder.User is null) && findUser(context) is { } user)
         {
@@ -31,7 +31,7 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, str
         if (call.Policy.Has(MethodTraits.Prepaid) && accounts.ConnectionsPrepay
             && context.Features.GetRequiredFeature<ConnectionAccount>() is var connection && connection.TryOccupy(KindOf(isStream)))
         {
-            place = new(holder, isStream, connection);
+            open = new(holder, isStream, connection);
         }
         else if ((isStream ? accounts.CheckStream(holder) : accounts.CheckShortCall(holder)) is { } limit)
         {
@@ -40,10 +40,10 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, str
         }
         else
         {
-            place = new(holder, isStream);
+            open = new(holder, isStream);
         }
 
-        place.Charge(1);
+        open.Charge(1);
         return true;
     }
 
@@ -62,7 +62,7 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, str
 
     /// <summary>The resources of an open call. The default value holds none.</summary>
     /// <param name="payer">The connection, if it has paid for the call.</param>
-    public readonly struct Place(Holder? holder, bool isStream, ConnectionAccount? payer = null) : IDisposable
+    public readonly struct OpenCall(Holder? holder, bool isStream, ConnectionAccount? payer = null) : IDisposable
     {
         public void Dispose()
         {

@@ -13,13 +13,14 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Limits.Writes;
 
 /// <summary>
-/// The one way from a client's call into the log, and the one place where writes wait. A write is measured, waits for the rates of its
+/// The one way from a client's call into the log, and the only point at which writes wait. A write is measured, waits for the rates of its
 /// quotas, and then for its turn in the window: the bytes that this member has in the log at a time. The log cannot reorder writes, so any
 /// backlog must form here, where callers take turns. Commands that write neither keys nor leases pass at once.
 /// </summary>
 internal sealed class WriteGate(MemberHost host, WriteMeter meter, LimitTable limits, TimeProvider time)
 {
-    private readonly FairLimiter _waiting = new(limits.WaitingWrites), _waitingMemory = new(limits.WaitingWriteMemory);
+    private readonly WaitingRoom _waiting = new(limits.WaitingWrites);
+    private readonly WaitingRoom _waitingMemory = new(limits.WaitingWriteMemory);
     private readonly WriteRates _rates = new(limits.WriteRate, time);
 
     /// <summary>Enough to keep the disks and the network busy. Replicating a full window takes some tens of milliseconds.</summary>

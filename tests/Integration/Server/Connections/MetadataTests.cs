@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
@@ -62,6 +63,31 @@ public sealed class MetadataTests(EmptyCluster empty)
 
             var served = await client.RequestAsync(RangeMethod, [], RangeMessage);
             Assert.Equal(FrameType.Data, (await client.ReadUntilAsync(served, FrameType.Data, FrameType.Reset)).Type);
+        }
+    }
+
+    [Fact]
+    public async Task The_first_of_several_tokens_counts()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, "--bcrypt-cost=4");
+        var auth = new Auth.AuthClient(cluster.GetChannel(cluster.Members[0]));
+        await auth.UserAddAsync(new() { Name = "root", Password = "secret" });
+        await auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
+        await auth.AuthEnableAsync(new());
+        var login = await auth.AuthenticateAsync(new() { Name = "root", Password = "secret" });
+        var valid = Header("token", Encoding.ASCII.GetBytes(login.Token));
+        var invalid = Header("token", "other"u8);
+        using var client = await ConnectAsync(cluster.Members[0].ClientUrl);
+
+        Assert.True(await IsServedAsync([.. valid, .. valid]));
+        Assert.True(await IsServedAsync([.. valid, .. invalid]));
+        Assert.False(await IsServedAsync([.. invalid, .. valid]));
+
+        async Task<bool> IsServedAsync(byte[] headers)
+        {
+            var stream = await client.RequestAsync(RangeMethod, headers, RangeMessage);
+            var (_, payload) = await client.ReadUntilAsync(stream, FrameType.Headers);
+            return payload.AsSpan().IndexOf("invalid auth token"u8) < 0;
         }
     }
 

@@ -19,6 +19,9 @@ internal sealed class MethodCaller(string clientUrl, string peerUrl) : IDisposab
 {
     public const string Secret = "planted-secret-0";
 
+    /// <summary>A content type that makes a call miss the fast path, as <c>UnaryFastPathTests</c> verifies.</summary>
+    public const string GeneralPath = "application/grpc+other";
+
     /// <summary>The election that <c>Observe</c> needs. Put this key first.</summary>
     public static readonly ByteString LeaderKey = ByteString.CopyFromUtf8("election/1");
 
@@ -128,7 +131,7 @@ internal sealed class MethodCaller(string clientUrl, string peerUrl) : IDisposab
     {
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            request.Content!.Headers.ContentType = new("application/grpc+proto");
+            request.Content!.Headers.ContentType = new(GeneralPath);
             return base.SendAsync(request, cancellationToken);
         }
     }

@@ -55,7 +55,10 @@ internal sealed class RestartedMember(LocalMember member) : IDisposable
     public async Task<WatchResponse> WatchAsync(Metadata? metadata = null)
     {
         using var call = new Watch.WatchClient(Channel).Watch(metadata, cancellationToken: Stop);
-        await call.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = BulkClient.Bytes("any") } }, Stop);
+
+        // If the member has already refused the stream, the write can fail as canceled. The read then reports the member's status.
+        await call.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = BulkClient.Bytes("any") } }, Stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Assert.True(await call.ResponseStream.MoveNext(Stop));
         return call.ResponseStream.Current;
     }

@@ -12,7 +12,7 @@ namespace Raft.Server.Tests.Services;
 public sealed class UnaryFastPathTests(EmptyCluster empty) : IDisposable
 {
     private const string FastPath = "application/grpc";
-    private const string GeneralPath = "application/grpc+proto";
+    private const string GeneralPath = MethodCaller.GeneralPath;
 
     private static readonly ByteString Key = ByteString.CopyFromUtf8("key");
 
@@ -65,6 +65,33 @@ public sealed class UnaryFastPathTests(EmptyCluster empty) : IDisposable
         {
             var request = new RangeRequest { Key = Key, RangeEnd = ByteString.CopyFromUtf8("l"), Limit = limit };
             await AssertSameAsync(member, 0, "Range", Frame(request));
+        }
+    }
+
+    /// <summary>Only the fast path sends a list in parts, so the status shows which path a content type takes.</summary>
+    [Fact]
+    public async Task A_list_can_exceed_the_memory_for_a_response_unless_the_content_type_names_another_codec()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, "--memory-limit=256MiB");
+        var member = cluster.Members[0];
+        var kv = new KV.KVClient(cluster.GetChannel(member));
+        var value = ByteString.CopyFrom(new byte[1_000_000]);
+        for (var number = 0; number < 60; number++)
+        {
+            await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8($"key{number}"), Value = value }, cancellationToken: Stop);
+        }
+
+        Assert.Equal("0", await ListAsync(FastPath));
+        Assert.Equal("0", await ListAsync("application/grpc+proto"));
+        Assert.Equal("0", await ListAsync("Application/GRPC+Proto"));
+        Assert.Equal("8", await ListAsync(GeneralPath));
+
+        async Task<string> ListAsync(string contentType)
+        {
+            using var content = new ByteArrayContent(Frame(new RangeRequest { Key = Key, RangeEnd = ByteString.CopyFromUtf8("l") }));
+            content.Headers.Add("content-type", contentType);
+            using var response = await _http.PostAsync(new Uri($"{member.ClientUrl}/etcdserverpb.KV/Range"), content, Stop);
+            return response.Headers.Concat(response.TrailingHeaders).Single(static field => field.Key == "grpc-status").Value.Single();
         }
     }
 

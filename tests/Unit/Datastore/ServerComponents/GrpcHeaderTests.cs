@@ -2,6 +2,7 @@
 
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Raft.Limits.Tests;
 using Raft.Server.Calls;
 using Raft.Server.Rpc;
 

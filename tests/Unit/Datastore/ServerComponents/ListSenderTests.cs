@@ -12,6 +12,7 @@ using Microsoft.Extensions.Time.Testing;
 using Raft.KeyValue;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Tests;
+using Raft.Limits.Tests;
 using Raft.Protocol.Etcd;
 using Raft.Server.Gateway;
 using Raft.Server.Limits.Reads;

@@ -3,6 +3,7 @@
 using Raft.InMemory;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
+using Raft.Limits.Tests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Authentication;
@@ -73,7 +74,7 @@ public sealed class PasswordCheckTests : IDisposable
     }
 
     private Task<StoreError?> LoginAsync(string user) => PasswordCheck.RunAsync(
-        _store.Auth, new PasswordHashing(Cost, Matches, TestLimits.Create(), TimeProvider.System),
+        _store.Auth, new PasswordHashing(Cost, Matches, TestLimits.Create(), TimeProvider.System), new KnownPasswords(_store),
         new AuthenticateRequest { Name = user, Password = "wrong" }, Call.Of(new FakeCall().Context), default);
 
     private bool Matches(string password, string hash)

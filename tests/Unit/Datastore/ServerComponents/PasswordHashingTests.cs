@@ -2,9 +2,12 @@
 
 using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;
+using Raft.InMemory;
+using Raft.Limits.Tests;
 using Raft.Server.Authentication;
 using Raft.Server.Calls;
 using Raft.Server.Limits;
+using Raft.Serving;
 
 namespace Raft.ServerComponents.Tests;
 
@@ -15,11 +18,16 @@ public sealed class PasswordHashingTests : IDisposable
     private readonly LimitTable _limits = TestLimits.Create();
     private readonly SemaphoreSlim _consent = new(0);
     private readonly List<string> _hashed = [];
+    private readonly ConcurrentStore _store = new(new InMemoryOrderedStore());
     private readonly PasswordHashing _passwords;
 
     public PasswordHashingTests() => _passwords = new(bcryptCost: 4, Hash, _limits, _time);
 
-    public void Dispose() => _consent.Dispose();
+    public void Dispose()
+    {
+        _consent.Dispose();
+        _store.Dispose();
+    }
 
     [Fact]
     public async Task Logins_that_have_timed_out_do_not_delay_the_next_one_of_their_address()
@@ -56,7 +64,8 @@ public sealed class PasswordHashingTests : IDisposable
     {
         var context = new FakeCall(address).Context;
         context.Request.Headers.GrpcTimeout = timeout;
-        return _passwords.MatchesAsync(password, hash: default, Call.Of(context).Caller, Call.Of(context).Deadline, cancellation);
+        var call = Call.Of(context);
+        return _passwords.MatchesAsync(password, user: null, new KnownPasswords(_store), call.Caller, call.Deadline, cancellation);
     }
 
     private bool Hash(string password, string hash)

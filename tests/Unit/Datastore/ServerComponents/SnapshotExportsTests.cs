@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;
 using Raft.InMemory;
+using Raft.Limits.Tests;
 using Raft.Server.Pacing;
 using Raft.Server.Snapshots;
 using Raft.Serving;

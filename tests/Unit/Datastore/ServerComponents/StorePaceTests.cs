@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.Extensions.Time.Testing;
+using Raft.Limits.Tests;
 using Raft.Server.Pacing;
 
 namespace Raft.ServerComponents.Tests;
