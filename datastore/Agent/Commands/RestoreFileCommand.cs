@@ -51,7 +51,9 @@ internal static class RestoreFileCommand
         call.Print(
             new { File = path, Restore = result },
             $"{path} has the state of revision {result.Revision - bump}, from {result.Uri}. The new cluster starts at revision "
-            + $"{result.Revision}.\nCopy this file to each member, and run 'raft-server snapshot restore' there.");
+            + $"{result.Revision}.\nCopy this file to each member, and run 'raft-server snapshot restore' there.\n"
+            + "If clients have used an earlier restore of these backups, they may already have seen that revision. In that case, delete "
+            + $"the file, and restore with twice the earlier bump, such as --bump-revision={2 * Math.Max(bump, DefaultBump)}.");
         return 0;
     }
 

@@ -22,9 +22,13 @@ public static class RequestShape
     public static bool IsReadOnly(TxnRequest request) =>
         All(request, static op => op.RequestCase is RequestOneofCase.RequestRange);
 
-    /// <summary>Whether the transaction is read-only and all its ranges are serializable.</summary>
-    public static bool IsSerializable(TxnRequest request) =>
-        All(request, static op => op.RequestCase is RequestOneofCase.RequestRange && op.RequestRange.Serializable);
+    /// <summary>
+    /// Whether a member may answer from its own copy, because all operations are serializable ranges. A comparison has no such flag, so a
+    /// transaction that only compares is linearizable.
+    /// </summary>
+    public static bool IsSerializable(TxnRequest request) => CountOperations(request) == 0
+        ? !HasComparison(request)
+        : All(request, static op => op.RequestCase is RequestOneofCase.RequestRange && op.RequestRange.Serializable);
 
     /// <summary>Whether the transaction may put a key and therefore is subject to the storage quota.</summary>
     public static bool MayPut(TxnRequest request) =>
@@ -74,6 +78,9 @@ public static class RequestShape
     internal static bool All(TxnRequest request, Func<RequestOp, bool> property) =>
         request.Success.Concat(request.Failure).All(op =>
             op.RequestCase == RequestOneofCase.RequestTxn ? All(op.RequestTxn, property) : property(op));
+
+    private static bool HasComparison(TxnRequest request) => request.Compare.Count > 0
+        || request.Success.Concat(request.Failure).Any(static op => op.RequestTxn is { } nested && HasComparison(nested));
 
     private static int Count(RepeatedField<RequestOp> operations)
     {

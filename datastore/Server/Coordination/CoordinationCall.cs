@@ -19,7 +19,7 @@ namespace Raft.Server.Coordination;
 /// <summary>
 /// Sends requests for a lock or election on behalf of the client, with the client's metadata and permissions. Errors are returned with the
 /// UNKNOWN code, as in etcd, where these services act as clients of their own server. Only the UNAVAILABLE code is preserved, because it is
-/// retryable.
+/// retryable, and a <see cref="IsRefusalInQueue">refusal in the queue</see> gets that code too.
 /// </summary>
 /// <param name="member">This member.</param>
 /// <param name="kv">Executes transactions and ranges.</param>
@@ -42,6 +42,15 @@ internal sealed class CoordinationCall(
     /// Whether the client canceled the call. If the call was interrupted for any other reason, the client can resume it on another member.
     /// </summary>
     public bool IsCanceled => context.CancellationToken.IsCancellationRequested || Call.Of(context).Deadline.HasLeft;
+
+    /// <summary>Whether the client's key is in a <see cref="WaiterQueue"/>.</summary>
+    public bool HasJoined { get; set; }
+
+    /// <summary>
+    /// Whether a limit has ended the call after its key had joined the queue. RESOURCE_EXHAUSTED would promise that the call has had no
+    /// effect, although the key can still get the lock.
+    /// </summary>
+    public bool IsRefusalInQueue(RpcException error) => HasJoined && error.StatusCode == StatusCode.ResourceExhausted;
 
     /// <summary>Lets the following writes take effect although the client has left.</summary>
     public void BeginCleanup() => Call.Of(context).Deadline.IsCleaningUp = true;
@@ -114,13 +123,13 @@ internal sealed class CoordinationCall(
     /// <summary>Creates a header for a revision that this member has applied.</summary>
     public ResponseHeader HeaderAt(long revision) => member.CompleteHeader(new ResponseHeader { Revision = revision });
 
-    private static async Task<T> SendAsync<T>(Func<Task<T>> request)
+    private async Task<T> SendAsync<T>(Func<Task<T>> request)
     {
         try
         {
             return await request();
         }
-        catch (RpcException rejection) when (rejection.StatusCode != StatusCode.Unavailable)
+        catch (RpcException rejection) when (rejection.StatusCode != StatusCode.Unavailable && !IsRefusalInQueue(rejection))
         {
             throw CreateRejection(rejection.Status.Detail);
         }

@@ -26,9 +26,14 @@ internal sealed class CoordinationCalls(
         var member = host.Require();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopping);
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
+        var call = new CoordinationCall(member, kv, leases, watches, callers, audit, errors, context, ended.Token);
         try
         {
-            return await body(new CoordinationCall(member, kv, leases, watches, callers, audit, errors, context, ended.Token));
+            return await body(call);
+        }
+        catch (RpcException refusal) when (call.IsRefusalInQueue(refusal))
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, refusal.Status.Detail));
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {

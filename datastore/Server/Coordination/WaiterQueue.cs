@@ -58,6 +58,7 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
             Success = { new RequestOp { RequestPut = new PutRequest { Key = key, Value = value, Lease = lease } }, first },
             Failure = { new RequestOp { RequestRange = new RangeRequest { Key = key } }, first },
         });
+        call.HasJoined = true;
         var createRevision = response.Header.Revision;
         if (!response.Succeeded)
         {
@@ -70,8 +71,8 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
     }
 
     /// <summary>
-    /// Waits until the position reaches the front of the queue. A client that cancels the call leaves the queue. If this member stops, the
-    /// client keeps its position while its lease exists, and can continue waiting on another member.
+    /// Waits until the position reaches the front of the queue. A client that cancels the call leaves the queue. If this member stops, or
+    /// a limit ends the call, the client keeps its position while its lease exists, and can continue waiting on any member.
     /// </summary>
     /// <returns>
     /// The header of the response that confirmed that the client is first in the queue, or null if the position was lost because its lease

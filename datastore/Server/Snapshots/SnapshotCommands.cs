@@ -31,7 +31,7 @@ internal static class SnapshotCommands
         {
             var command = new Command(Name, "Inspects and restores files created by 'etcdctl snapshot save', and salvages data.")
             {
-                Restore(environment, output),
+                Restore(environment, output, error),
                 Status(output),
                 Salvage(output, error),
             };
@@ -64,7 +64,7 @@ internal static class SnapshotCommands
         }
     }
 
-    private static Command Restore(Func<string, string?> environment, TextWriter output)
+    private static Command Restore(Func<string, string?> environment, TextWriter output, TextWriter error)
     {
         var settings = SettingList.All.Where(setting => MemberSettings.Contains(setting.Name))
             .ToDictionary(
@@ -108,6 +108,10 @@ internal static class SnapshotCommands
             await output.WriteLineAsync(
                 $"Restored '{path}' at revision {revision} into '{options.DataDirectory}': member {identity.MemberId:x} of the new cluster "
                 + $"{identity.ClusterId:x}.");
+            var larger = Math.Max(2 * revisionBump, SnapshotSalvage.DefaultBump);
+            await error.WriteLineAsync(
+                "Note: only if clients have seen a later revision, as after an earlier restore of this file, restore each member again "
+                + $"with a larger bump, such as --bump-revision={larger} --mark-compacted. Their watches would otherwise miss writes.");
         });
         return command;
     }

@@ -22,17 +22,18 @@ public sealed class LockTests(EmptyCluster empty)
         Assert.Equal(2, first.Header.Revision);
         Assert.NotEqual(0ul, first.Header.MemberId);
 
-        var second = new Client(cluster, 1).LockAsync("my", 258);
+        // The order of these requests differs from that of their keys.
+        var second = new Client(cluster, 1).LockAsync("my", 259);
         await client.WaitForKeysAsync(2, "my/");
-        var third = new Client(cluster, 2).LockAsync("my", 259);
+        var third = new Client(cluster, 2).LockAsync("my", 258);
         await client.WaitForKeysAsync(3, "my/");
         Assert.False(second.IsCompleted || third.IsCompleted);
 
         await client.Locks.UnlockAsync(new UnlockRequest { Key = first.Key });
-        Assert.Equal("my/102", (await second).Key.ToStringUtf8());
+        Assert.Equal("my/103", (await await Task.WhenAny(second, third)).Key.ToStringUtf8());
         Assert.False(third.IsCompleted);
         var unlocked = await client.Locks.UnlockAsync(new UnlockRequest { Key = (await second).Key });
-        Assert.Equal("my/103", (await third).Key.ToStringUtf8());
+        Assert.Equal("my/102", (await third).Key.ToStringUtf8());
         Assert.True((await third).Header.Revision >= unlocked.Header.Revision);
     }
 
@@ -49,6 +50,7 @@ public sealed class LockTests(EmptyCluster empty)
         await client.WaitForKeysAsync(3, "my/");
 
         await client.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = 2 });
+        Assert.Empty((await client.Kv.RangeAsync(new RangeRequest { Key = Bytes("my/2") })).Kvs);
         var lost = await Assert.ThrowsAsync<RpcException>(() => second);
         Assert.Equal(new Status(StatusCode.Unknown, "mutex: session is expired"), Bare(lost));
         Assert.False(third.IsCompleted);

@@ -344,6 +344,7 @@ public sealed class RestoreTests : IDisposable
                 $"--initial-cluster={string.Join(',', cluster.Members.Select(other => $"{other.Name}={other.PeerUrl}"))}", .. further,
             ]);
             Assert.True(exitCode == 0, output);
+            Assert.Contains("as after an earlier restore of this file", output, StringComparison.Ordinal);
         }
 
         cluster.StartAll();

@@ -15,6 +15,9 @@ namespace Raft.ReferencePages.Tests;
 /// </summary>
 public sealed partial class ErrorsPageTests
 {
+    /// <summary>The gRPC library sends this message before the request reaches the server's own code.</summary>
+    private const string LibraryMessage = "Received message exceeds the maximum configured message size.";
+
     private static readonly string[][] Rows =
     [
         .. from line in File.ReadLines(Path.Combine(Repository.Root, "docs", "reference", "errors.md"))
@@ -58,6 +61,7 @@ public sealed partial class ErrorsPageTests
     public void Each_row_is_an_error_that_the_code_has() => Assert.Empty(
         from row in Rows
         let message = row[0].Trim('`')
+        where message != LibraryMessage
         let text = LongestPart(Prefix().Replace(message, "").Split('…')).Replace("\"", "\\\"", StringComparison.Ordinal)
         where !Constants.Any(error => error.Message == message) && !Code.Contains(text, StringComparison.Ordinal)
         select message);
