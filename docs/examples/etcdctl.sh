@@ -26,5 +26,5 @@ until [ -s "$work/output" ]; do
 done
 port=$(sed -nE '1s/.*:([0-9]+) ->.*/\1/p' "$work/output")
 
-ETCDCTL_API=3 ETCDCTL_ENDPOINTS=https://localhost:$port \
+ETCDCTL_ENDPOINTS=https://localhost:$port \
   ETCDCTL_CACERT=$work/ca.crt ETCDCTL_CERT=$work/tls.crt ETCDCTL_KEY=$work/tls.key etcdctl "$@"

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Etcdserverpb;
 using Grpc.Core;
 using static Recipes.Keys;
 
@@ -9,17 +8,22 @@ namespace Recipes;
 /// <summary>Registers an instance of a service for as long as this process runs.</summary>
 internal static class Discovery
 {
-    public static async Task RunAsync(ChannelBase channel, string name)
+    public static async Task RunAsync(Connection cluster, string name)
     {
-        var kv = new KV.KVClient(channel);
-        while (true) // registers again if the lease has expired, for example during a network fault
+        while (true)
         {
-            await using var session = await Session.OpenAsync(channel);
-            await kv.PutAsync(new() { Key = Bytes($"/services/shop/{name}"), Value = Bytes($"{name}:8080"), Lease = session.Id });
-
-            var instances = await kv.RangeAsync(new() { Key = Bytes("/services/shop/"), RangeEnd = EndOf("/services/shop/") });
-            Console.WriteLine($"instances: {string.Join(' ', instances.Kvs.Select(pair => pair.Value.ToStringUtf8()))}");
-            await session.Lost;
+            await using var session = await Session.OpenAsync(cluster);
+            try
+            {
+                await cluster.TxnAsync(new() { Success = { Put($"/services/shop/{name}", $"{name}:8080", session.Id) } }, session.Lost);
+                var instances = await cluster.RangeAsync(new() { Key = Bytes("/services/shop/"), RangeEnd = EndOf("/services/shop/") });
+                Console.WriteLine($"instances: {string.Join(' ', instances.Kvs.Select(pair => pair.Value.ToStringUtf8()))}");
+                await Task.Delay(Timeout.Infinite, session.Lost);
+            }
+            catch (Exception error) when (error is OperationCanceledException or RpcException { StatusCode: StatusCode.NotFound })
+            {
+                Console.WriteLine("registering again, because the lease may have expired");
+            }
         }
     }
 }

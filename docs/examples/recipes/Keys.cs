@@ -12,5 +12,13 @@ internal static class Keys
     /// <summary>Returns the exclusive end of the keys with a prefix that ends in a slash. The next character is 0.</summary>
     public static ByteString EndOf(string prefix) => Bytes($"{prefix[..^1]}0");
 
-    public static RequestOp Put(string key, string value) => new() { RequestPut = new() { Key = Bytes(key), Value = Bytes(value) } };
+    /// <summary>Returns the smallest key that is greater than this one.</summary>
+    public static ByteString After(ByteString key) => ByteString.CopyFrom([.. key.Span, 0]);
+
+    public static RequestOp Put(string key, string value, long lease = 0) =>
+        new() { RequestPut = new() { Key = Bytes(key), Value = Bytes(value), Lease = lease } };
+
+    public static RequestOp Get(string key) => new() { RequestRange = new() { Key = Bytes(key) } };
+
+    public static RequestOp Delete(string key) => new() { RequestDeleteRange = new() { Key = Bytes(key) } };
 }

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Text.RegularExpressions;
-using Google.Protobuf;
 using Raft.Protocol.Etcd;
+using static Raft.Documentation.Tests.RecipeRuns;
 
 namespace Raft.Documentation.Tests;
 
 /// <summary>Runs the examples of <c>docs/how-to/recipes.md</c>.</summary>
 public sealed partial class RecipeTests : IAsyncLifetime
 {
-    private static readonly string Guide = File.ReadAllText(Repository.Find("docs/how-to/recipes.md"));
-    private static readonly string Folder = Repository.Find("docs/examples/recipes");
-    private static readonly string Program = Path.Combine(
-        Folder, Path.GetRelativePath(Path.Combine(AppContext.BaseDirectory, "../../.."), AppContext.BaseDirectory), "Recipes");
-
     private LocalCluster _cluster = null!;
 
     private LocalMember Member => _cluster.Members[0];
@@ -46,16 +41,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
     [InlineData("A cache that lists and watches", "PUT\n/config/color\nblue")]
     public async Task The_commands_of_a_recipe_work(string heading, string output)
     {
-        var commands = Guide.Split($"## {heading}\n")[1].Split("```sh\n")[1].Split("```")[0];
-
-        // The script is a job, so that the trap can end the commands that keep running.
-        await using var shell = ChildProcess.Start(
-            "bash", ["-c", $"cd {_cluster.Folder}; set -m; bash -ec \"$0\"$'\\nwait' & trap 'kill -- -$!' TERM; wait", commands],
-            new Dictionary<string, string>
-            {
-                ["PATH"] = $"{EtcdRelease.Folder}:{Environment.GetEnvironmentVariable("PATH")}",
-                ["ETCDCTL_ENDPOINTS"] = Member.ClientUrl,
-            });
+        await using var shell = StartShell(_cluster, FindCommands(heading));
 
         await AwaitAsync(shell, output);
         if (!shell.HasExited)
@@ -91,9 +77,80 @@ public sealed partial class RecipeTests : IAsyncLifetime
         for (var revision = (await Kv.RangeAsync(new() { Key = Bytes("x") })).Header.Revision; revision > 0; revision--)
             authors.Insert(0, await GetAsync("/reports/latest", revision));
         Assert.Equal(["bob"], authors.SkipWhile(author => author != "bob").Distinct());
-        Assert.True(TokenOf(bob) > TokenOf(alice));
+        Assert.True(FindToken(bob.Output) > FindToken(alice.Output));
+    }
 
-        static long TokenOf(ChildProcess holder) => long.Parse(holder.Output.Split('\n')[0].Split(' ')[^1], provider: null);
+    [Fact]
+    [Trait("Needs", "programs")]
+    public async Task Tokens_rise_from_the_program_to_the_script_and_back()
+    {
+        await using var alice = Start("lock", "alice");
+        await AwaitAsync(alice, "written");
+        await using var script = StartShell(_cluster, FindCommands("A lock with a fencing token"));
+        await AwaitQueueAsync(Kv, "/locks/report", 2);
+        await using var bob = Start("lock", "bob");
+        var queue = await AwaitQueueAsync(Kv, "/locks/report", 3);
+
+        // This write lets the script acquire the lock at a later revision than that of the last key in the queue.
+        var released = (await Kv.DeleteRangeAsync(new() { Key = queue[0] })).Header.Revision;
+        await AwaitAsync(bob, "written");
+
+        var scripts = FindToken((await GetAsync("/reports/latest", released + 1))!);
+        Assert.InRange(scripts, FindToken(alice.Output) + 1, FindToken(bob.Output) - 1);
+        await AwaitAsync(alice, "lost the lock");
+    }
+
+    [Fact]
+    [Trait("Needs", "programs")]
+    public async Task A_script_that_starts_without_its_key_writes_nothing()
+    {
+        var command = FindCommands("A lock with a fencing token").Split(" -- ")[1];
+
+        await using var script = StartShell(_cluster, $"ETCD_LOCK_KEY=/locks/report/expired {command}");
+
+        await script.WaitForExitAsync();
+        Assert.StartsWith("lost the lock", script.Output, StringComparison.Ordinal);
+        Assert.Null(await GetAsync("/reports/latest"));
+    }
+
+    [Fact]
+    public async Task A_counter_whose_response_is_lost_counts_once_although_another_client_has_counted_since()
+    {
+        TcpRelay? relay = null;
+        await using var started = relay = new(Member.ClientPort, SilenceAfterFirstSwapAsync);
+        await using var first = StartProgram(relay.Url, "counter");
+        await Until.TrueAsync("the first swap has taken effect", async () => await GetAsync("/counter") == "1");
+        await using var second = Start("counter");
+        Assert.Equal(0, await second.WaitForExitAsync());
+
+        relay.SilencedOpening = null;
+        relay.Connections.First().Break();
+
+        Assert.Equal(0, await first.WaitForExitAsync());
+        Assert.Contains("repeating", first.Output, StringComparison.Ordinal);
+        Assert.Equal(("2", 0), (await GetAsync("/counter"), await new BulkClient(_cluster.GetChannel(Member)).CountAsync("/receipts/")));
+
+        async Task SilenceAfterFirstSwapAsync(Stream from, Action<byte[]> forward, CancellationToken ended)
+        {
+            var buffer = new byte[64 << 10];
+            while (await from.ReadAsync(buffer, ended) is > 0 and var count)
+            {
+                if (relay!.Connections.Count() == 1 && buffer.AsSpan(0, count).IndexOf("/receipts/"u8) >= 0)
+                    relay.SilencedOpening = "";
+                forward(buffer[..count]);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_leader_whose_key_is_deleted_stops_although_its_lease_lives()
+    {
+        await using var leader = Start("election", "a");
+        await AwaitAsync(leader, "a leads");
+
+        await Kv.DeleteRangeAsync(new() { Key = (await AwaitQueueAsync(Kv, "/elections/scheduler", 1))[0] });
+
+        await AwaitAsync(leader, "lost the leadership");
     }
 
     [Fact]
@@ -128,29 +185,81 @@ public sealed partial class RecipeTests : IAsyncLifetime
     {
         await Kv.PutAsync(new() { Key = Bytes("/config/a"), Value = Bytes("1") });
         await using var cache = Start("cache");
-        await AwaitAsync(cache, "cache: [/config/a, 1]");
+        await AwaitAsync(cache, "cache: 1 keys: [/config/a, 1]");
 
         await Member.Process!.KillAsync();
         _cluster.Restart(Member);
         await _cluster.WaitUntilReadyAsync();
         await LocalCluster.WaitUntilAsync(
             "a put succeeds", Member, async () => await Kv.PutAsync(new() { Key = Bytes("/config/b"), Value = Bytes("2") }) is not null);
-        await AwaitAsync(cache, "cache: [/config/a, 1] [/config/b, 2]");
+        await AwaitAsync(cache, "cache: 2 keys: [/config/a, 1] [/config/b, 2]");
         await Kv.DeleteRangeAsync(new() { Key = Bytes("/config/a") });
 
-        await AwaitAsync(cache, "cache: [/config/b, 2]");
+        await AwaitAsync(cache, "cache: 1 keys: [/config/b, 2]");
     }
 
-    private static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
+    [Theory]
+    [InlineData(550, 10_000)]
+    [InlineData(6, 1_000_000)]
+    public async Task The_cache_loads_more_than_a_default_gRPC_message_holds(int keys, int valueBytes)
+    {
+        var client = new BulkClient(_cluster.GetChannel(Member));
+        await client.FillAsync("/config/", keys, valueBytes);
+        await using var cache = Start("cache");
 
-    private static Task AwaitAsync(ChildProcess process, string output) =>
-        Until.TrueAsync($"the example prints '{output}'", () => process.Output.Contains(output, StringComparison.Ordinal));
+        await AwaitAsync(cache, $"cache: {keys} keys");
+        await client.DeleteAsync("/config/");
+
+        await AwaitAsync(cache, "cache: 0 keys");
+    }
+
+    [Fact]
+    public async Task The_cache_outlasts_connections_that_break_while_it_opens_its_watch()
+    {
+        var breaksLeft = 0;
+        await using var relay = new TcpRelay(Member.ClientPort, ForwardOrBreakAsync);
+        await using var cache = StartProgram(relay.Url, "cache");
+        await AwaitAsync(cache, "cache: 0 keys");
+
+        Volatile.Write(ref breaksLeft, 15);
+        relay.Connections.First().Break();
+        await Kv.PutAsync(new() { Key = Bytes("/config/a"), Value = Bytes("1") });
+
+        await AwaitAsync(cache, "[/config/a, 1]");
+
+        async Task ForwardOrBreakAsync(Stream from, Action<byte[]> forward, CancellationToken ended)
+        {
+            var breaks = Interlocked.Decrement(ref breaksLeft) >= 0;
+            var buffer = new byte[64 << 10];
+            while (await from.ReadAsync(buffer, ended) is > 0 and var count && !breaks)
+                forward(buffer[..count]);
+        }
+    }
+
+    [Fact]
+    public async Task The_cache_lists_again_if_a_compaction_has_removed_a_change()
+    {
+        await Kv.PutAsync(new() { Key = Bytes("/config/a"), Value = Bytes("1") });
+        await using var cache = Start("cache");
+        await AwaitAsync(cache, "[/config/a, 1]");
+        await cache.SuspendAsync();
+        await Member.Process!.KillAsync();
+        _cluster.Restart(Member);
+        await _cluster.WaitUntilReadyAsync();
+        await LocalCluster.WaitUntilAsync(
+            "a delete succeeds", Member, async () => await Kv.DeleteRangeAsync(new() { Key = Bytes("/config/a") }) is not null);
+        var put = await Kv.PutAsync(new() { Key = Bytes("/config/b"), Value = Bytes("2") });
+        await Kv.CompactAsync(new() { Revision = put.Header.Revision });
+
+        await cache.ResumeAsync();
+
+        await AwaitAsync(cache, "cache: 1 keys: [/config/b, 2]");
+    }
 
     [GeneratedRegex(@"recipes/(?<file>\w+\.cs)\)\):\s+```csharp\n(?<code>.*?)\n```", RegexOptions.Singleline)]
     private static partial Regex CSharpBlock();
 
-    private ChildProcess Start(params string[] arguments) => ChildProcess.Start(Program, [Member.ClientUrl, .. arguments]);
+    private ChildProcess Start(params string[] arguments) => StartProgram(Member.ClientUrl, arguments);
 
-    private async Task<string?> GetAsync(string key, long revision = 0) =>
-        (await Kv.RangeAsync(new() { Key = Bytes(key), Revision = revision })).Kvs.FirstOrDefault()?.Value.ToStringUtf8();
+    private Task<string?> GetAsync(string key, long revision = 0) => RecipeRuns.GetAsync(Kv, key, revision);
 }
