@@ -81,7 +81,11 @@ internal sealed class RevisionCopy(SourceCluster source, StandbyCluster standby,
         {
             await DisposeAsync();
             if (error is HistoryCompactedException)
-                throw new StallException($"{error.Message}; create a new standby, and keep more history in the source");
+            {
+                throw new StallException(
+                    $"{error.Message}; create a new standby, and keep more history in the source, unless raise-revision was the cause");
+            }
+
             throw;
         }
     }

@@ -3,6 +3,7 @@
 using System.Text.Json;
 using Google.Protobuf;
 using Raft.AgentApi;
+using Raft.Client.Commands;
 
 namespace Raft.Agent.Mirroring;
 
@@ -15,7 +16,7 @@ internal sealed record MirrorCheckpoint(
 {
     public const int CurrentVersion = 1;
 
-    public static ByteString Key { get; } = ByteString.CopyFromUtf8("raft.io/mirror");
+    public static ByteString Key => RevisionRaise.MirrorKey;
 
     /// <summary>The target revision at which this checkpoint is written, unless another client has written to the target first.</summary>
     public long TargetRevision { get; init; }

@@ -5,6 +5,7 @@ using Grpc.Core;
 using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
+using Raft.Client.Commands;
 using Raft.Client.Reading;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
@@ -22,7 +23,7 @@ internal sealed class MirrorWriter
     /// The cutover raises the target's revision this far above the source's. The margin covers late writes to the source, and it
     /// distinguishes a migrated cluster from a new one after the checkpoint has been deleted.
     /// </summary>
-    public const long RevisionMargin = 1_000_000_000;
+    public const long RevisionMargin = RevisionRaise.SufficientLead;
 
     /// <summary>
     /// The number of writes per nested transaction. Nesting allows more operations per request within the default limits. A source
@@ -62,7 +63,10 @@ internal sealed class MirrorWriter
         }
 
         if (found.Header.Revision > RevisionMargin)
+        {
+            await RequireCutoverAsync(target, found.Header.Revision);
             return null;
+        }
 
         var checkpoint = await createAsync() with { TargetRevision = found.Header.Revision + 1 };
         var isEmpty = new Compare { Key = KeyInterval.All.Start, RangeEnd = KeyInterval.All.End, Version = 0 };
@@ -123,9 +127,47 @@ internal sealed class MirrorWriter
     /// <summary>Raises the revision, then deletes the checkpoint. The deletion is the commit point of the cutover.</summary>
     public async Task CompleteAsync()
     {
-        await new Migration.MigrationClient(_target.Invoker).RaiseRevisionAsync(
-            new() { Revision = Checkpoint.Revision + RevisionMargin }, _target.Options);
+        var revision = Checkpoint.Revision + RevisionMargin;
+
+        // The result must not look like that of the command raise-revision.
+        if (!RevisionRaise.HasBump(revision))
+            revision += RevisionMargin;
+        await new Migration.MigrationClient(_target.Invoker).RaiseRevisionAsync(new() { Revision = revision }, _target.Options);
         await TryExecuteAsync(count: 0, Delete(MirrorCheckpoint.Key));
+    }
+
+    /// <summary>Fails if something other than a cutover has raised the target, which then lacks the source's keys.</summary>
+    /// <remarks>
+    /// The command raise-revision ends at a round revision, and a cutover never does. Any other jump, such as that of a recovery, leaves a
+    /// new cluster without keys and without a revision after the jump. A cutover deletes its checkpoint in such a revision.
+    /// </remarks>
+    private static async Task RequireCutoverAsync(ClusterCalls target, long revision)
+    {
+        if (RevisionRaise.HasBump(revision) && (await HasRevisionAsync(target, revision - 1) || await HasKeysAsync(target)))
+            return;
+        throw new AgentException(
+            AgentFailureReason.InvalidTask,
+            $"The target has already been raised to revision {revision}, so nothing is copied. Start again with a new cluster, and do not "
+            + "raise it: the mirror does that at the cutover.");
+    }
+
+    private static async Task<bool> HasRevisionAsync(ClusterCalls target, long revision)
+    {
+        try
+        {
+            await target.Keys.RangeAsync(new() { Key = MirrorCheckpoint.Key, Revision = revision }, target.Options);
+            return true;
+        }
+        catch (RpcException error) when (error.IsCompacted())
+        {
+            return false;
+        }
+    }
+
+    private static async Task<bool> HasKeysAsync(ClusterCalls target)
+    {
+        var all = new RangeRequest { Key = KeyInterval.All.Start, RangeEnd = KeyInterval.All.End, CountOnly = true };
+        return (await target.Keys.RangeAsync(all, target.Options)).Count > 0;
     }
 
     private static ByteString GetKey(RequestOp write) => write.RequestPut?.Key ?? write.RequestDeleteRange.Key;

@@ -13,7 +13,7 @@ using Command = System.CommandLine.Command;
 
 namespace Raft.Server.Administration;
 
-/// <summary>The <c>tenants</c> command: usage, load and quotas of a running cluster, without Kubernetes.</summary>
+/// <summary>The <c>tenants</c> command: usage, load, quotas and the revision of a running cluster, without Kubernetes.</summary>
 internal sealed class TenantCommands(Func<string, string?> environment, TextWriter output, TextWriter error)
 {
     /// <summary>The word on the command line that selects this command.</summary>
@@ -36,6 +36,7 @@ internal sealed class TenantCommands(Func<string, string?> environment, TextWrit
     /// <param name="arguments">The arguments, starting with <see cref="Name"/>.</param>
     public async Task<int> RunAsync(string[] arguments)
     {
+        var raise = new RaiseRevisionCommand(error);
         var command = new Command(Name, "Shows who uses a running cluster, and limits how much they may.")
         {
             _format,
@@ -43,6 +44,7 @@ internal sealed class TenantCommands(Func<string, string?> environment, TextWrit
             Running(new("top", "Print the recent load by client, method and prefix, summed over the members.") { _by, _limit }, TopAsync),
             Running(
                 new("quota", "List the quotas, or replace the quota of a prefix.") { _prefix, _bytes, _keys, _rate, _remove }, QuotaAsync),
+            Running(raise.Create(), raise.RunAsync),
         };
         return await ClientCommand.RunAsync(command, arguments, output, error, _prefix);
     }
@@ -51,12 +53,16 @@ internal sealed class TenantCommands(Func<string, string?> environment, TextWrit
         ? ByteSize.TryParse(text) ?? throw new SettingException($"invalid {flag.Name} '{text}': expected a number, such as 1000 or 500Mi")
         : null;
 
-    private Command Running(Command command, Func<ParseResult, ClusterClient, Task<(IMessage Response, string Text)>> run)
+    private Command Running(Command command, Func<ParseResult, ClusterClient, Task<(IMessage Response, string Text)>> run) =>
+        Running(command, (parsed, _, cluster) => run(parsed, cluster));
+
+    private Command Running(Command command, Func<ParseResult, ConnectionFlags, ClusterClient, Task<(IMessage Response, string Text)>> run)
     {
         command.SetAction(async (parsed, stop) =>
         {
-            using var cluster = ConnectionFlags.Read(parsed, environment).Connect();
-            var (response, text) = await run(parsed, cluster).WaitAsync(stop);
+            var connection = ConnectionFlags.Read(parsed, environment);
+            using var cluster = connection.Connect();
+            var (response, text) = await run(parsed, connection, cluster).WaitAsync(stop);
             await output.WriteLineAsync(parsed.GetValue(_format) == "json" ? JsonFormatter.Default.Format(response) : text);
         });
         return command;

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Text.Json.Nodes;
+using Grpc.Core;
+using Raft.Agent.Tests.Commands;
+using Raft.Agent.Tests.Following;
+using Raft.Agent.Tests.Harness;
+using Raft.Agent.Tests.Mirroring;
+using Raft.AgentApi;
+using Raft.Processes;
+using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
+using static Raft.Agent.Tests.Mirroring.MirroredClusters;
+
+namespace Raft.Agent.Tests.Moving;
+
+/// <summary>The command <c>raise-revision</c>, and a raised cluster with backups, standbys and the mirror.</summary>
+public sealed class RaisedClusterTests
+{
+    private const long Trillion = 1_000_000_000_000;
+
+    [Fact]
+    public async Task An_empty_cluster_is_raised_once_and_not_by_a_dry_run()
+    {
+        await using var source = await LocalCluster.StartAsync(1);
+        await using var target = await LocalCluster.StartAsync(3);
+        await target.Members[0].Process!.KillAsync();
+        await target.WaitForLeaderAsync();
+        var survivor = new KV.KVClient(target.GetChannel(target.Members[1]));
+
+        Assert.Contains($"Would raise the revision from 1 to {Trillion}.", await RaiseRun.OfAsync(target, ["--above=5", "--dry-run"]));
+        Assert.Equal(1, await ReadRevisionAsync(survivor));
+        var output = await RaiseRun.AboveAsync(target, source);
+        var repeated = JsonNode.Parse(await RaiseRun.OfAsync(target, ["--above", " 999000000000 ", "-w", "json"]))!;
+
+        Assert.Matches("standby.*stalls for good.*new backup", output);
+        Assert.Equal(Trillion, await ReadRevisionAsync(survivor));
+        Assert.Equal((false, $"{Trillion}"), ((bool)repeated["needsRaise"]!, (string?)repeated["revision"]));
+        Assert.Contains($"to {2 * Trillion}.", await RaiseRun.OfAsync(target, ["--above=999000000001"]));
+    }
+
+    [Fact]
+    public async Task A_cluster_with_keys_keeps_its_history_unless_the_flag_is_given()
+    {
+        await using var target = await LocalCluster.StartAsync(1);
+        await Keys(target).PutAsync(new() { Key = Bytes("a"), Value = Bytes("1") });
+
+        Assert.Matches("1 keys.*needs --discard-history", await RaiseRun.OfAsync(target, ["--above=5", "--dry-run"]));
+        var refusal = await RaiseRun.OfAsync(target, ["--above=5"], expected: 1);
+        Assert.Matches("(?s)stalls for good.*discards their history.*add --discard-history", refusal);
+        Assert.Equal(2, await ReadRevisionAsync(Keys(target)));
+
+        await RaiseRun.OfAsync(target, ["--above=5", "--discard-history"]);
+        Assert.Equal(Trillion, await ReadRevisionAsync(Keys(target)));
+        Assert.Equal(["a=1 0"], await ListAsync(Keys(target)));
+    }
+
+    [Fact]
+    public async Task A_mistake_in_the_source_changes_nothing()
+    {
+        await using var target = await LocalCluster.StartAsync(1);
+        (string Above, string Message)[] mistakes =
+        [
+            ("0", "invalid revision"), ("1,000", "without separators"), ("9007199254740993", "invalid revision"), ("", "invalid revision"),
+            ("old", "expected a revision, or an http"), (target.Endpoints, "names the cluster itself"),
+            ($"http://127.0.0.1:{FreePort.Take()}", "cannot read the revision"),
+        ];
+
+        foreach (var (above, message) in mistakes)
+            Assert.Contains(message, await RaiseRun.OfAsync(target, ["--above", above], expected: 64));
+
+        Assert.Equal(1, await ReadRevisionAsync(Keys(target)));
+    }
+
+    [Fact]
+    public async Task A_new_standby_follows_a_raised_cluster_and_neither_it_nor_its_frozen_source_can_be_raised()
+    {
+        await using var pair = new StandbyPair(isEtcd: false);
+        await pair.StartSourceAsync();
+        await RaiseRun.OfAsync(pair.Source, ["--above=5"]);
+        await pair.FollowAsync();
+        await StandbyPair.PutAsync(pair.SourceCalls, "a");
+        string[] flags = [$"--above={Trillion}", "--discard-history"];
+
+        Assert.Equal(Trillion + 1, await pair.AssertCaughtUpAsync());
+        Assert.Contains("is a standby", await RaiseRun.OfAsync(pair.Standby.Cluster, flags, expected: 1));
+        await pair.PromoteAsync();
+        Assert.Contains("frozen source", await RaiseRun.OfAsync(pair.Source, flags, expected: 1));
+        Assert.Contains("Raised", await RaiseRun.OfAsync(pair.Standby.Cluster, flags));
+    }
+
+    [Fact]
+    public async Task A_raise_stalls_an_existing_standby_whose_forced_promotion_then_advises_another_raise()
+    {
+        await using var pair = new StandbyPair(isEtcd: false);
+        await pair.StartSourceAsync();
+        await pair.FollowAsync();
+        await RaiseRun.OfAsync(pair.Source, ["--above=5"]);
+        await StandbyPair.PutAsync(pair.SourceCalls, "a");
+        var stalled = await pair.WaitAsync("a stall", status => status.State is { Stall: not null, Report.SourceRevision: > Trillion });
+        await pair.Source.Members[0].Process!.KillAsync();
+        await pair.WaitAsync("the source is silent", status => !status.State.HasSourceAt(status.NowUnixMs));
+
+        var run = await pair.PromoteAsync("--force");
+
+        Assert.Contains("raise-revision", stalled.State.Stall);
+        Assert.Contains($"--above {Trillion + 1} --discard-history", run.Output + run.Error);
+    }
+
+    [Fact]
+    public async Task A_restore_to_a_time_before_the_raise_needs_another_raise_and_a_later_one_does_not()
+    {
+        await using var scenario = await BackupScenario.StartAsync();
+        long before, seen;
+        await using (var archiver = scenario.StartArchiver())
+        {
+            await scenario.BackUpAsync("first");
+            before = (await scenario.PutAsync("before")).Header.Revision;
+            await RaiseRun.OfAsync(scenario.Cluster, ["--above=5", "--discard-history"]);
+            await scenario.Writers.WaitForWritesAsync();
+            await scenario.Writers.StopAsync();
+            seen = (await scenario.WaitUntilArchivedAsync(archiver)).Revision;
+        }
+
+        await using (var latest = await RestoreAsync("latest.db"))
+        {
+            await scenario.Writers.AssertContainedAsync(latest.GetChannel(latest.Members[0]), seen);
+            Assert.True(await MustListAgainAsync(latest, seen));
+        }
+
+        await using (var earlier = await RestoreAsync("earlier.db", "--revision", $"{before}"))
+        {
+            Assert.InRange(await ReadRevisionAsync(Keys(earlier)), before, seen / 100);
+            await RaiseRun.OfAsync(earlier, [$"--above={Trillion}", "--discard-history"]);
+            Assert.True(await MustListAgainAsync(earlier, seen));
+        }
+
+        await CommandRun.OfAsync(CommandRun.VariablesOf(scenario), ["backup"]);
+        await CommandRun.OfAsync(CommandRun.VariablesOf(scenario), ["verify"]);
+
+        async Task<LocalCluster> RestoreAsync(string name, params string[] flags)
+        {
+            var file = Path.Combine(scenario.Cluster.Folder, name);
+            await CommandRun.OfAsync(CommandRun.VariablesOf(scenario), ["restore", file, .. flags]);
+            return await CommandTests.RestoreClusterAsync(file, size: 1);
+        }
+    }
+
+    [Theory]
+    [InlineData(Trillion, false)]
+    [InlineData(Trillion, true)]
+    [InlineData(1_000_000_001, false)] // as after a recovery
+    public async Task The_mirror_refuses_a_raised_target(long revision, bool hasKeys)
+    {
+        await using var source = await LocalCluster.StartAsync(1);
+        await using var target = await LocalCluster.StartAsync(1);
+        await RaiseToAsync(target, revision);
+        if (hasKeys)
+            await Keys(target).PutAsync(new() { Key = Bytes("tenant") });
+
+        await RunningMirror.ExpectFailureAsync(Mirror(source, target), "Start again with a new cluster, and do not raise it");
+        await RunningMirror.ExpectFailureAsync(Mirror(source, target) with { Cutover = true }, "has already been raised");
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(Trillion, true)]
+    [InlineData(Trillion - 1_000_000_000, true)]
+    public async Task The_mirror_raises_its_own_target_and_a_repeated_cutover_writes_nothing(long sourceRevision, bool hasKeys)
+    {
+        await using var source = await LocalCluster.StartAsync(1);
+        await using var target = await LocalCluster.StartAsync(1);
+        await RaiseToAsync(source, sourceRevision);
+        if (hasKeys)
+            await Keys(source).PutAsync(new() { Key = Bytes("a") });
+        await using (var mirror = new RunningMirror(Mirror(source, target)))
+            await mirror.WaitForRevisionAsync(1);
+        var refusal = await RaiseRun.OfAsync(target, ["--above=5", "--discard-history"], expected: 1);
+        Assert.Matches("target of a mirror.*canceled, delete the key raft.io/mirror", refusal);
+
+        await RunningMirror.CompleteAsync(Mirror(source, target) with { Cutover = true });
+        var revision = await ReadRevisionAsync(Keys(target));
+        await source.Members[0].Process!.KillAsync();
+        if (hasKeys)
+            await Keys(target).CompactAsync(new() { Revision = revision });
+        await RunningMirror.CompleteAsync(Mirror(source, target) with { Cutover = true });
+
+        Assert.True(revision > sourceRevision + 1_000_000_000);
+        Assert.Equal(revision, await ReadRevisionAsync(Keys(target)));
+    }
+
+    private static KV.KVClient Keys(LocalCluster cluster) => new(cluster.GetChannel(cluster.Members[0]));
+
+    private static MirrorTask Mirror(LocalCluster source, LocalCluster target) =>
+        new(BackupScenario.Access(source.Members), BackupScenario.Access(target.Members));
+
+    private static async Task RaiseToAsync(LocalCluster cluster, long revision) =>
+        await new Migration.MigrationClient(cluster.GetChannel(cluster.Members[0])).RaiseRevisionAsync(new() { Revision = revision });
+
+    private static async Task<long> ReadRevisionAsync(KV.KVClient keys) =>
+        (await keys.RangeAsync(new() { Key = Bytes("-") })).Header.Revision;
+
+    private static async Task<bool> MustListAgainAsync(LocalCluster cluster, long seenRevision)
+    {
+        using var watch = new Watch.WatchClient(cluster.GetChannel(cluster.Members[0])).Watch(deadline: DateTime.UtcNow.AddMinutes(1));
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Bytes("a"), StartRevision = seenRevision + 1 } });
+        var resumed = await watch.ResponseStream.ReadAllAsync().FirstAsync(response => !response.Created);
+        return resumed is { Canceled: true, CompactRevision: > 0 };
+    }
+}
