@@ -1194,6 +1194,22 @@ spec:
                       format: int64
                       description: ID of the group that owns the files on the volumes.
                       minimum: 0
+                    seLinuxOptions:
+                      type: object
+                      properties:
+                        level:
+                          type: string
+                          description: SELinux level, such as s0:c123,c456.
+                        role:
+                          type: string
+                          description: SELinux role.
+                        type:
+                          type: string
+                          description: SELinux type.
+                        user:
+                          type: string
+                          description: SELinux user.
+                      description: SELinux label of the containers. Pods that share a volume need the same level.
                   description: User and group IDs for the pods. If unset, all IDs are 65532. IDs omitted from this object are left to the platform. On OpenShift, which assigns its own IDs, use an empty object.
                 priorityClassName:
                   type: string
@@ -1243,6 +1259,22 @@ spec:
                           format: int64
                           description: ID of the group that owns the files on the volumes.
                           minimum: 0
+                        seLinuxOptions:
+                          type: object
+                          properties:
+                            level:
+                              type: string
+                              description: SELinux level, such as s0:c123,c456.
+                            role:
+                              type: string
+                              description: SELinux role.
+                            type:
+                              type: string
+                              description: SELinux type.
+                            user:
+                              type: string
+                              description: SELinux user.
+                          description: SELinux label of the containers. Pods that share a volume need the same level.
                       description: User and group IDs. If unset, all IDs are 65532. On OpenShift, use an empty object.
                     imagePullSecrets:
                       type: array
@@ -1775,6 +1807,33 @@ spec:
                 hasQuotas:
                   type: boolean
                   description: Whether the cluster may contain quotas from RaftQuotas.
+                actions:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      kind:
+                        type: string
+                        description: Kind of the action, such as RepairMember, ReplaceMember, ApproveRecovery or ApproveStart.
+                      reason:
+                        type: string
+                        description: Reason of the condition that describes the problem.
+                      member:
+                        type: string
+                        description: Name of the member that the action concerns. Unset if it concerns the whole cluster.
+                      canLoseWrites:
+                        type: boolean
+                        description: Whether the action can lose acknowledged writes. The description then says which ones.
+                      description:
+                        type: string
+                        description: Conditions and consequences of the action.
+                      command:
+                        type: string
+                        description: Command that takes the action, or its first step. Unset if a guide has the steps.
+                    required:
+                      - kind
+                  description: Actions that a person can take for the problems in the conditions, the most important one first.
+                  x-kubernetes-list-type: atomic
                 conditions:
                   type: array
                   items:

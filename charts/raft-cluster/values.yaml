@@ -109,7 +109,7 @@ bootstrap: {}
 # Client Service settings: type (ClusterIP, NodePort or LoadBalancer), nodePort, annotations and externalNames.
 clientService: {}
 
-# User and group IDs for the pods. OpenShift assigns its own; set all three fields to null there.
+# User and group IDs for the pods. OpenShift assigns its own; set all three fields to null there. seLinuxOptions is optional.
 securityContext:
   runAsUser: 65532
   runAsGroup: 65532

@@ -109,6 +109,10 @@ public sealed class RaftClusterStatus
     [Description("Whether the cluster may contain quotas from RaftQuotas.")]
     public bool? HasQuotas { get; set; }
 
+    [Description("Actions that a person can take for the problems in the conditions, the most important one first.")]
+    [XListType(XListType.Atomic)]
+    public IList<ClusterAction>? Actions { get; set; }
+
     [Description("Conditions of the cluster, such as Ready, Available, Progressing, Degraded, QuorumLost, QuorumAtRisk and SpecValid.")]
     [XListType(XListType.Map)]
     [XListMapKeys("type")]

@@ -4,7 +4,7 @@ using KubeOps.Abstractions.Entities.Attributes;
 
 namespace Raft.Operator.Api;
 
-/// <summary>The user and group IDs that the pods run with.</summary>
+/// <summary>The user and group IDs, and the SELinux label, that the pods run with.</summary>
 /// <remarks>
 /// The fields have no schema defaults. With defaults, leaving a field unset would require an explicit null, and <c>kubectl apply</c>, merge
 /// patches and Helm all strip null values.
@@ -27,4 +27,23 @@ public sealed class SecurityContextSpec
     [Description("ID of the group that owns the files on the volumes.")]
     [RangeMinimum(0)]
     public long? FsGroup { get; set; }
+
+    [Description("SELinux label of the containers. Pods that share a volume need the same level.")]
+    public SeLinuxOptionsSpec? SeLinuxOptions { get; set; }
+}
+
+/// <summary>The parts of an SELinux label. The container runtime chooses those that are unset.</summary>
+public sealed class SeLinuxOptionsSpec
+{
+    [Description("SELinux level, such as s0:c123,c456.")]
+    public string? Level { get; set; }
+
+    [Description("SELinux role.")]
+    public string? Role { get; set; }
+
+    [Description("SELinux type.")]
+    public string? Type { get; set; }
+
+    [Description("SELinux user.")]
+    public string? User { get; set; }
 }

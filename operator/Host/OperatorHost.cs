@@ -61,6 +61,7 @@ internal static class OperatorHost
         application.MapMetrics(application.Services.GetRequiredService<MetricSet>());
         var triggers = application.Services.GetRequiredService<EntityTriggers<RaftCluster>>();
         application.Services.GetRequiredService<LeaderWatches>().Changed += cluster => triggers.Enqueue(cluster);
+        application.Services.GetRequiredService<SuccessionReader>().Changed += triggers.OnChanged;
         application.Services.GetService<BackupTriggers>()?.Subscribe();
         return application;
     }

@@ -97,7 +97,7 @@ internal sealed class ClusterView : ClusterFacts
     public bool CanUpdatePods => Observation.CanStartRollout || Progress.IsRolling;
 
     /// <summary>The agent stops before the members are parked, so that it begins no promotion without them.</summary>
-    private bool RestsAgent => Desired.Cluster.Spec.Hibernated == true && Bootstrapped && !IsPromotionOpen;
+    private bool RestsAgent => Desired.Cluster.Spec.Hibernated == true && !IsPromotionOpen;
 
     /// <summary>Whether a member is down only because the rolling update has just replaced its pod.</summary>
     public bool IsRestarting(MemberSlot slot) => Progress.IsRolling && slot is { Ailment: null, Warning: null } && slot.Pod switch

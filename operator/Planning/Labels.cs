@@ -70,7 +70,13 @@ internal static class Labels
     /// <summary>PVC annotation: a <see cref="Observation.SourceRecord"/>.</summary>
     public const string Source = "raft.io/source";
 
-    /// <summary>RaftCluster annotation: set by a user to a time. Promotions and freezes up to then no longer block this cluster.</summary>
+    /// <summary>PVC annotation: a <see cref="Observation.ReplacementRecord"/>.</summary>
+    public const string ReplacedBy = "raft.io/replaced-by";
+
+    /// <summary>
+    /// RaftCluster annotation: set by a user to a time. Promotions and freezes up to then no longer block this cluster. The operator copies
+    /// it to the PVCs.
+    /// </summary>
     public const string ApproveStart = "raft.io/approve-start";
 
     /// <summary>PVC annotation: indicates that the persistent volume will be retained when the PVC is deleted.</summary>

@@ -38,7 +38,9 @@ internal sealed record MemberSlot
     public bool IsProvisioning { get; init; }
 
     /// <summary>The <see cref="Trouble"/>, or else a normal reason why the pod does not run yet.</summary>
-    public string? Delay => Trouble ?? (IsProvisioning ? "its volume is being provisioned" : null);
+    public string? Delay => Trouble
+        ?? (IsProvisioning ? "its volume is being provisioned" : null)
+        ?? (Pod is { IsRestoringFiles: true } ? "Velero is restoring its files; if that has failed, delete the pod" : null);
 
     public bool IsLeader { get; init; }
 

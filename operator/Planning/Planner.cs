@@ -3,6 +3,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Recovery;
 using Raft.Operator.Planning.Reporting;
@@ -43,16 +44,16 @@ internal static class Planner
             new("upgrade approval", FullRestartRule.AwaitApproval),
             new("ownership", OwnershipRule.Decide),
             new("hibernation", HibernationRule.Park),
-            new("replaced", SuccessionRule.Block),
+            new("replaced", StartObstacleRule.BeforeObjects),
         ]),
         new("objects", Barrier: Dependencies.LacksStatefulSet,
         [
             new("certificates", CertificateRule.Decide) { ReadsSecrets = true },
             new("objects", ObjectRule.Decide),
             new("certificates", AuthorityRetentionRule.Decide, Needs: static view => view.IsParked) { ReadsSecrets = true },
+            new("volume metadata", RoleRecordRule.CopyApproval),
             new("hibernation", HibernationRule.Rest),
-            new("existing data", BootstrapCheckRule.ExistingData),
-            new("existing data", SuccessorRule.Decide),
+            new("existing data", StartObstacleRule.BeforePods),
             new("volume expansion", VolumeExpansionRule.ExpandClaim),
             new("claim template", ClaimRule.ReplaceTemplate, Needs: Dependencies.CanReplacePods),
             new("stateful set", StatefulSetRule.Decide),
@@ -73,9 +74,9 @@ internal static class Planner
         new("first member", Barrier: static view => Dependencies.Blocks(view, Work.Bootstrap),
         [
             new("stuck pod", StuckPodRule.ReplaceOutdatedPod, Phases.Updating, Dependencies.CanReplacePods),
-            new("volume metadata", SuccessionRule.Record) { ReadsSecrets = true },
-            new("volume metadata", StandbyRecordRule.Decide),
-            new("existing data", StandbyRecordRule.AwaitConfirmation),
+            new("volume metadata", SourceRecordRule.Decide) { ReadsSecrets = true },
+            new("volume metadata", RoleRecordRule.Decide),
+            new("existing data", StartObstacleRule.BeforeFormation),
             new("promotion", StandbyRule.Promote),
             new("standby", StandbyRule.RunAgent),
             new("restore", RestoreRule.Decide),
@@ -83,7 +84,7 @@ internal static class Planner
         new("formation", Barrier: static view => !view.Bootstrapped || Dependencies.IsRecovering(view),
         [
             new("bootstrap", BootstrapRule.Decide),
-            new("authorization", BootstrapCheckRule.Authorization),
+            new("authorization", AuthorizationRule.Decide),
             new("quorum recovery", QuorumRecoveryRule.Decide, Phases.Healing),
         ]),
         new("members", Barrier: static view => Dependencies.Blocks(view, Work.Upkeep),

@@ -16,6 +16,10 @@ internal abstract record StandbyStep(string Reason) : Step(Reason)
 
     public sealed record ForgetFreeze(string Reason, string Uid) : StandbyStep(Reason);
 
+    /// <summary>Annotates a PVC of another cluster in the namespace.</summary>
+    public sealed record MarkReplaced(string Reason, string Claim, string ClaimUid, Observation.ReplacementRecord Record)
+        : StandbyStep(Reason);
+
     /// <summary>Passes a user's request to the members, which check it again.</summary>
     public sealed record RequestPromotion(string Reason, PromotionRequest Request, TimeSpan Timeout) : StandbyStep(Reason);
 

@@ -23,7 +23,7 @@ internal abstract record Step(string Reason)
     /// <summary>Whether the step only keeps records in line. The status goes on showing the activity that it interrupts.</summary>
     public bool IsBookkeeping => this is UpdateObject { Target: V1PodDisruptionBudget }
         or UpdateClaimMetadata or RecordHistory or RetainAuthority or AdoptVolumeClaim or StandbyStep.RecordFreeze
-        or StandbyStep.ForgetFreeze;
+        or StandbyStep.ForgetFreeze or StandbyStep.MarkReplaced;
 
     /// <summary>The reason field of the event that is published after the step.</summary>
     public virtual string EventReason => GetType().Name;

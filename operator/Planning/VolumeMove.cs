@@ -109,8 +109,8 @@ internal sealed class VolumeMove
 
     /// <summary>Returns a sentence to append to a message, or an empty text if the cluster is too small.</summary>
     public static string OfferInPlace(RaftCluster cluster) => cluster.Spec.Replicas is var count && count < InPlaceMembersMin ? ""
-        : $". Or move in place, with only {count - 1} of {count} members at times: kubectl annotate --overwrite -n {cluster.Namespace()} "
-            + $"raftcluster {cluster.Name()} {Labels.ApproveMove}={ApprovalFor(cluster)}";
+        : $". Or move in place, with only {count - 1} of {count} members at times: "
+            + UserCommands.Approve(ClusterNames.Of(cluster), Labels.ApproveMove, ApprovalFor(cluster));
 
     /// <summary>Whether the slot's member runs on a volume that is marked for deletion, or adopted and obsolete.</summary>
     public bool MustLeave(MemberSlot slot) => slot.Volume is { } volume && (_facts.HasDoomedVolume(slot)

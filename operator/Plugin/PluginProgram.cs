@@ -25,7 +25,8 @@ internal static class PluginProgram
             StatusCommand.Create(), PlanCommand.Create(), KeyCommands.Get(), KeyCommands.Put(), KeyCommands.Watch(), ctl,
             HistoryCommand.Create(), AuditCommand.Create(), UsageCommands.Usage(), UsageCommands.Top(),
             BackupCommands.Backup(), BackupCommands.Backups(), RestoreCommand.Create(), RollbackCommand.Create(), RecoverCommand.Create(),
-            PromotionCommand.Create(), MemberCommands.Restart(), MemberCommands.Replace(), ReportCommand.Create(), CompletionCommand.Create(),
+            PromotionCommand.Create(), RaiseCommand.Create(), MemberCommands.Restart(), MemberCommands.Replace(), ReportCommand.Create(),
+            CompletionCommand.Create(),
         };
         if (arguments is ["__complete", .. var words])
             return await CompletionCommand.CompleteAsync(root, words);

@@ -72,7 +72,7 @@ save_access() {
   cat > "$access/env" <<ENV
 export KUBECONFIG='$KUBECONFIG'
 export RAFT_IMAGE='${datastore%:*}' RAFT_VERSION='${datastore##*:}'
-export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=https://localhost:$local_port
+export ETCDCTL_ENDPOINTS=https://localhost:$local_port
 export ETCDCTL_CACERT='$access/ca.crt' ETCDCTL_CERT='$access/tls.crt' ETCDCTL_KEY='$access/tls.key'
 ENV
   # Add the cached kubectl to PATH only if the user has no working kubectl.

@@ -43,7 +43,8 @@ spec:
   {{- end }}
   {{- $ids := dict }}
   {{- range $field, $id := .Values.securityContext }}
-  {{- if not (kindIs "invalid" $id) }}{{ $_ := set $ids $field (int64 $id) }}{{ end }}
+  {{- if kindIs "map" $id }}{{ $_ := set $ids $field $id }}
+  {{- else if not (kindIs "invalid" $id) }}{{ $_ := set $ids $field (int64 $id) }}{{ end }}
   {{- end }}
   {{- /* An empty object lets the platform, such as OpenShift, choose the IDs. */}}
   securityContext: {{ toJson $ids }}

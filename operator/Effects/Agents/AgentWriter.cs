@@ -10,7 +10,7 @@ using Raft.Operator.Planning.Agents;
 namespace Raft.Operator.Effects.Agents;
 
 /// <summary>Writes the Jobs and Deployments of the agent. All methods are idempotent, so callers can plan from stale caches.</summary>
-internal sealed class AgentWriter(IKubernetesClient kubernetes)
+internal sealed class AgentWriter(IKubernetesClient kubernetes, TimeProvider time)
 {
     private const string FieldManager = "raft-operator";
 
@@ -36,9 +36,9 @@ internal sealed class AgentWriter(IKubernetesClient kubernetes)
         if (existing is not null && existing.GetController()?.Uid != deployment.GetController().Uid && !IsRestored(existing, deployment))
             throw new StepRejectedException($"Deployment {name} already exists and has another owner");
 
-        // Kubernetes does not update the message of a rejection while one follows another, so it could describe the old template forever.
+        // Kubernetes does not update the message of a rejection while one follows another, so it could name an old cause forever.
         if (existing is not null && AgentDeploymentView.From(existing, []) is { StartProblem: not null } rejected
-            && !rejected.Matches(deployment))
+            && !rejected.IsCurrent(deployment, time.GetUtcNow()))
         {
             await DeleteAsync<V1Deployment>(@namespace, name, rejected.Uid, cancellationToken).ConfigureAwait(false);
             existing = null;

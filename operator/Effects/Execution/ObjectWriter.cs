@@ -126,6 +126,17 @@ internal sealed class ObjectWriter(IKubernetesClient kubernetes, LiveObjects liv
         return MergeAsync<T>(name, @namespace, change, cancellationToken);
     }
 
+    /// <summary>Annotates a PVC of another cluster. It is the writing cluster that must wait until the cache shows the change.</summary>
+    public async Task MarkReplacedAsync(RaftCluster cluster, StandbyStep.MarkReplaced step, CancellationToken cancellationToken)
+    {
+        var annotations = new JsonObject { [Labels.ReplacedBy] = step.Record.ToString() };
+        var change = new JsonObject { ["metadata"] = new JsonObject { ["uid"] = step.ClaimUid, ["annotations"] = annotations } };
+        var written = await kubernetes.PatchAsync<V1PersistentVolumeClaim>(
+            new V1Patch(change.ToJsonString(), V1Patch.PatchType.MergePatch), step.Claim, cluster.Namespace(), FieldManager,
+            cancellationToken: cancellationToken).ConfigureAwait(false);
+        expectations.AddWritten(new ObjectKey(cluster.Namespace(), written.GetLabel(Labels.Cluster)), written, ObjectKey.Of(cluster));
+    }
+
     private Task MergeAsync<T>(string name, string @namespace, JsonObject change, CancellationToken cancellationToken)
         where T : IKubernetesObject<V1ObjectMeta> =>
         ExpectAsync(kubernetes.PatchAsync<T>(

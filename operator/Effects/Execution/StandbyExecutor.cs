@@ -27,6 +27,7 @@ internal sealed class StandbyExecutor(
                 agents.DeleteAsync<V1Deployment>(names.Namespace, names.FollowDeployment, agent.Uid, cancellationToken),
             StandbyStep.RecordFreeze freeze => writer.CreateAsync(freeze.Record, cancellationToken),
             StandbyStep.ForgetFreeze freeze => deleter.DeleteSecretAsync(live, names.FreezeRecord, freeze.Uid, cancellationToken),
+            StandbyStep.MarkReplaced mark => writer.MarkReplacedAsync(live, mark, cancellationToken),
             StandbyStep.RequestPromotion request => membership.ChangeStandbyAsync(live, ToChange(request), cancellationToken),
             _ => AnnotationPatch.SetAsync(kubernetes, live, Labels.Promote, null, cancellationToken),
         };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Client;
 
@@ -19,6 +20,8 @@ internal sealed class MemberClient(string host, string address, int port, TlsCre
     private readonly GrpcChannel _channel = CreateChannel(host, address, port, credentials, responseBytesMax);
 
     public string Address { get; } = address;
+
+    public CallInvoker Invoker => _channel.CreateCallInvoker();
 
     /// <summary>
     /// The client for the Bootstrap service, which reads and sets the member's identity. No other service requires the peer port.

@@ -104,7 +104,7 @@ internal sealed class ClusterObserver(
             Objects = await readingObjects.ConfigureAwait(false),
             Secrets = await readingSecrets.ConfigureAwait(false),
             Backups = backups.OfCluster(ObjectKey.Of(cluster)),
-            Promoted = successions.ListPromoted(names),
+            Neighbors = successions.ListNeighbors(cluster),
             Freeze = successions.FindFreeze(names),
             Features = features,
             FreshIdentity = new FreshIdentity(new ClusterId(CreateId()), new MemberId(CreateId())),

@@ -15,6 +15,8 @@ internal static class PodReader
     {
         NodeName = pod.Spec?.NodeName,
         Containers = [.. (pod.Spec?.Containers ?? []).Select(each => new V1Container { Name = each.Name, Image = each.Image })],
+        InitContainers = pod.Spec?.InitContainers?.Where(PodView.IsFileRestore)
+            .Select(init => new V1Container { Name = init.Name }).ToList(),
         Tolerations = pod.Spec?.Tolerations?.Where(PodView.ToleratesOutage).ToList(),
     };
 

@@ -3,6 +3,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using k8s.Models;
+using Raft.Operator.Api;
 using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Observation;
@@ -15,40 +16,65 @@ internal sealed class SuccessionReader
     private readonly ObjectCache<V1PersistentVolumeClaim> _claims;
     private readonly ObjectCache<V1Secret>? _secrets;
 
-    /// <summary>The PVCs that have had a record. Reading all PVCs of a namespace for each cluster would take quadratic time.</summary>
-    private readonly ConcurrentDictionary<ObjectKey, bool> _candidates = new();
+    /// <summary>
+    /// The PVCs that have had a record, with the names of their clusters. Reading all PVCs of a namespace for each cluster would take
+    /// quadratic time.
+    /// </summary>
+    private readonly ConcurrentDictionary<ObjectKey, string> _candidates = new();
 
     public SuccessionReader(IEnumerable<IInformer> informers)
     {
         _claims = informers.OfType<Informer<V1PersistentVolumeClaim>>().First().Cache;
         _secrets = informers.OfType<Informer<V1Secret>>().FirstOrDefault()?.Cache;
         _claims.Stored += Note;
-        _claims.Removed += claim => _candidates.TryRemove(ObjectKey.Of(claim), out _);
+        _claims.Removed += Forget;
         foreach (var claim in _claims.ListAll())
             Note(claim);
     }
 
-    public ImmutableArray<PromotedCluster> ListPromoted(ClusterNames names) =>
-    [
-        .. (from candidate in _candidates
-            where candidate.Key.Namespace == names.Namespace
-            let claim = _claims.Find(candidate.Key)
-            where claim is { Metadata.DeletionTimestamp: null } && claim.GetLabel(Labels.Cluster) != names.Cluster
-            from source in ListReplaced(claim)
-            select new PromotedCluster(claim.GetLabel(Labels.Cluster), source)).Distinct(),
-    ];
+    /// <summary>Raised with a cluster when a PVC that records its replacement changes. None of its own objects shows that.</summary>
+    public event Action<ObjectKey>? Changed;
+
+    public ImmutableArray<Neighbor> ListNeighbors(RaftCluster cluster)
+    {
+        var names = ClusterNames.Of(cluster);
+        var promoted = _candidates.Where(candidate => candidate.Key.Namespace == names.Namespace).Select(candidate => candidate.Value);
+        var sources = (cluster.Spec.Bootstrap?.Follow?.Endpoints ?? []).Select(names.FindCluster).OfType<string>();
+        var others = promoted.Union(sources).Where(name => name != names.Cluster).Order(StringComparer.Ordinal);
+        return [.. others.Select(name => Read(names with { Cluster = name }))];
+    }
 
     public FreezeRecord? FindFreeze(ClusterNames names) =>
         _secrets?.Get(new ObjectKey(names.Namespace, names.Cluster), names.FreezeRecord) is { Metadata.DeletionTimestamp: null } record
-            ? new(record.Uid(), PodView.Utc(record.CreationTimestamp()) ?? default)
+            ? new(record.Uid(), PodView.Utc(record.CreationTimestamp()) ?? default, record.GetLabel(Labels.ClusterUid))
             : null;
 
     private static IEnumerable<SourceRecord> ListReplaced(V1PersistentVolumeClaim claim) =>
         SourceRecord.Parse(claim.GetAnnotation(Labels.Source))?.ListReplaced() ?? [];
 
+    private Neighbor Read(ClusterNames names)
+    {
+        var claims = _claims.List(new ObjectKey(names.Namespace, names.Cluster));
+        var volumes = claims.Select(claim => VolumeView.From(claim, names)).OfType<VolumeView>();
+        return new(names.Cluster, [.. volumes.Where(volume => !volume.Terminating).OrderBy(volume => volume.Ordinal)]);
+    }
+
     private void Note(V1PersistentVolumeClaim claim)
     {
         if (ListReplaced(claim).Any())
-            _candidates[ObjectKey.Of(claim)] = true;
+            _candidates[ObjectKey.Of(claim)] = claim.GetLabel(Labels.Cluster);
+        Announce(claim);
+    }
+
+    private void Forget(V1PersistentVolumeClaim claim)
+    {
+        _candidates.TryRemove(ObjectKey.Of(claim), out _);
+        Announce(claim);
+    }
+
+    private void Announce(V1PersistentVolumeClaim claim)
+    {
+        foreach (var source in ListReplaced(claim))
+            Changed?.Invoke(new ObjectKey(claim.Namespace(), source.Name));
     }
 }

@@ -30,10 +30,11 @@ internal sealed class Expectations(IEnumerable<IInformer> informers, CacheMetric
     }
 
     /// <summary>Records an expectation for a write, given the object that the API server returned.</summary>
-    public void AddWritten(ObjectKey owner, IKubernetesObject<V1ObjectMeta> written)
+    /// <param name="writer">The owner whose reconciliation has written the object, if that is another one.</param>
+    public void AddWritten(ObjectKey owner, IKubernetesObject<V1ObjectMeta> written, ObjectKey? writer = null)
     {
         var (name, version) = (written.Metadata.Name, written.Metadata.ResourceVersion);
-        Add(owner, written.GetType(), name, Timeout, informer => informer.HasSeen(owner, name, version));
+        Add(writer ?? owner, written.GetType(), name, Timeout, informer => informer.HasSeen(owner, name, version));
     }
 
     /// <summary>Records an expectation for a deletion.</summary>

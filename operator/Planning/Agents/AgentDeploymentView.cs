@@ -7,6 +7,9 @@ namespace Raft.Operator.Planning.Agents;
 /// <summary>The state of an agent Deployment and its pod.</summary>
 internal sealed record AgentDeploymentView(string Name, string Uid) : IAgentView
 {
+    /// <summary>Kubernetes keeps the first rejection until it creates a pod. Only a new Deployment shows a later one.</summary>
+    private static readonly TimeSpan RejectionLifetime = TimeSpan.FromMinutes(5);
+
     /// <inheritdoc cref="AgentJobView.OwnerUid"/>
     public string? OwnerUid { get; init; }
 
@@ -17,6 +20,9 @@ internal sealed record AgentDeploymentView(string Name, string Uid) : IAgentView
 
     /// <summary>The reason why no pod is running, if Kubernetes reports one.</summary>
     public AgentProblem? StartProblem { get; init; }
+
+    /// <summary>Since when the API server has rejected the pod, or null.</summary>
+    public DateTimeOffset? RejectedSince { get; init; }
 
     public bool HasEarlierLimits { get; init; }
 
@@ -34,8 +40,11 @@ internal sealed record AgentDeploymentView(string Name, string Uid) : IAgentView
             HasEarlierLimits = deployment.GetAnnotation(AgentNames.EarlierLimitsAnnotation) is not null,
             PodIp = pod?.FindContainer()?.State?.Running is null ? null : pod.Status?.PodIP,
             StartProblem = rejected is null ? pod?.FindStartProblem() : AgentProblem.OfRejection(deployment, rejected.Message),
+            RejectedSince = rejected?.LastTransitionTime is { } since ? DateTime.SpecifyKind(since, DateTimeKind.Utc) : null,
         };
     }
 
-    public bool Matches(V1Deployment desired) => TemplateHash == desired.GetAnnotation(Labels.TemplateHash);
+    /// <summary>Whether the Deployment is as desired, and its status can be trusted.</summary>
+    public bool IsCurrent(V1Deployment desired, DateTimeOffset now) =>
+        TemplateHash == desired.GetAnnotation(Labels.TemplateHash) && !(now - RejectedSince >= RejectionLifetime);
 }

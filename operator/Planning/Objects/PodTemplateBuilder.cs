@@ -136,6 +136,9 @@ internal static class PodTemplateBuilder
         FsGroup = ids.FsGroup,
         FsGroupChangePolicy = "OnRootMismatch",
         SeccompProfile = new V1SeccompProfile { Type = "RuntimeDefault" },
+        SeLinuxOptions = ids.SeLinuxOptions is { } label
+            ? new() { Level = label.Level, Role = label.Role, Type = label.Type, User = label.User }
+            : null,
     };
 
     public static V1SecurityContext ContainerSecurityContext() => new()

@@ -44,8 +44,8 @@ internal sealed record ClusterObservation
 
     public ClusterBackups Backups { get; init; } = ClusterBackups.None;
 
-    /// <summary>The other clusters in the namespace that have been promoted.</summary>
-    public ImmutableArray<PromotedCluster> Promoted { get; init; } = [];
+    /// <summary>The other clusters in the namespace that have been promoted, or that <c>spec.bootstrap.follow</c> seems to name.</summary>
+    public ImmutableArray<Neighbor> Neighbors { get; init; } = [];
 
     public FreezeRecord? Freeze { get; init; }
 

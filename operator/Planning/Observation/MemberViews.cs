@@ -27,6 +27,9 @@ internal sealed record AilmentReport(string Name, string Description)
     /// <summary>Whether the member cannot catch up. Only the leader knows this.</summary>
     public bool IsTooSlow => Name == "TooSlow";
 
+    /// <summary>Whether the ailment ends without a repair.</summary>
+    public bool IsPassing => Name == nameof(Consensus.Ailment.CatchingUp);
+
     /// <summary>Whether the member must be replaced. It keeps voting until intact members form a quorum without it.</summary>
     public bool IsDamage => Name == nameof(Consensus.Ailment.DamagedStore);
 

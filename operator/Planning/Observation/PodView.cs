@@ -71,6 +71,9 @@ internal sealed record PodView
     /// <summary>UID of the RaftCluster for which the pod was created.</summary>
     public string? ClusterUid { get; init; }
 
+    /// <summary>Whether Velero is still to copy the files of the volume. It can do so only into this pod.</summary>
+    public bool IsRestoringFiles { get; init; }
+
     public bool Terminating => DeletionTimestamp is not null;
 
     /// <summary>Creates the view of a pod. Returns null if the pod does not belong to this cluster.</summary>
@@ -107,14 +110,21 @@ internal sealed record PodView
             Restarts = container?.RestartCount ?? 0,
             ReplacementRequested = pod.GetAnnotation(Labels.Replace) == "true",
             ClusterUid = pod.GetLabel(Labels.ClusterUid),
+            IsRestoringFiles = pod.Spec?.InitContainers?.Any(init => IsFileRestore(init) && !HasCompleted(pod, init)) == true,
         };
     }
+
+    /// <summary>Whether Velero has added an init container. Its name was restic-wait before Velero 1.10.</summary>
+    public static bool IsFileRestore(V1Container init) => init.Name is "restore-wait" or "restic-wait";
 
     public static bool ToleratesOutage(V1Toleration toleration) =>
         toleration is { Key: null or "" or "node.kubernetes.io/unreachable", Effect: null or "" or "NoExecute" };
 
     public static DateTimeOffset? Utc(DateTime? time) =>
         time is { } known ? new DateTimeOffset(DateTime.SpecifyKind(known, DateTimeKind.Utc)) : null;
+
+    private static bool HasCompleted(V1Pod pod, V1Container init) =>
+        pod.Status?.InitContainerStatuses?.Any(status => status.Name == init.Name && status.State?.Terminated?.ExitCode == 0) == true;
 
     private static string? ProblemOf(V1Pod pod)
     {

@@ -34,10 +34,19 @@ internal sealed record SourceRecord(string Name, ClusterId ClusterId, DateTimeOf
         $"{Name}/{ClusterId}/{Format(PromotedAt)}/{(WasForced ? "forced" : "")}{(Earlier is null ? "" : $",{Earlier}")}";
 }
 
-/// <summary>The <see cref="SourceRecord"/> of another RaftCluster in the namespace, which may exist only as PVCs.</summary>
-internal sealed record PromotedCluster(string Name, SourceRecord Source);
+/// <summary>Notes on the PVCs of a promoted cluster that a cluster with the name of its source has taken over again.</summary>
+internal sealed record ReplacementRecord(string Successor, DateTimeOffset At, bool WasForced)
+{
+    public static ReplacementRecord? Parse(string? text) =>
+        text?.Split('/') is [var name, var time, var kind] && SourceRecord.ParseTime(time) is { } at
+            ? new(name, at, kind == "forced")
+            : null;
+
+    public override string ToString() => $"{Successor}/{SourceRecord.Format(At)}/{(WasForced ? "forced" : "")}";
+}
 
 /// <summary>
 /// A Secret without data or owner. It exists while the cluster is frozen, so it remains if a frozen source is deleted with its PVCs.
 /// </summary>
-internal sealed record FreezeRecord(string Uid, DateTimeOffset CreatedAt);
+/// <param name="ClusterUid">The RaftCluster that was frozen. Null in a record of release 0.7.0.</param>
+internal sealed record FreezeRecord(string Uid, DateTimeOffset CreatedAt, string? ClusterUid);

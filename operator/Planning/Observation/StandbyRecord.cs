@@ -9,6 +9,9 @@ namespace Raft.Operator.Planning.Observation;
 /// <param name="Source">A hash of the source's URLs when the cluster last followed, or an empty text if it never has.</param>
 internal sealed record StandbyRecord(string Phase, string Source)
 {
+    /// <summary>The record after an agent has found a successor. No hash equals its source.</summary>
+    public static readonly StandbyRecord Replaced = new(StandbyPhases.Promoted, "replaced");
+
     public static StandbyRecord? Parse(string? text) =>
         text?.Split('/') is [StandbyPhases.Following or StandbyPhases.Promoted or StandbyPhases.Frozen, var source] parts
             ? new(parts[0], source)

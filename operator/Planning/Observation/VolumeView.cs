@@ -46,6 +46,15 @@ internal sealed record VolumeView
 
     public SourceRecord? Source { get; init; }
 
+    /// <inheritdoc cref="Labels.ReplacedBy"/>
+    public ReplacementRecord? ReplacedBy { get; init; }
+
+    /// <summary>The mark of a failback, as long as the promotion that it corrects is still recorded.</summary>
+    public ReplacementRecord? Replacement => Source?.PromotedAt < ReplacedBy?.At ? ReplacedBy : null;
+
+    /// <inheritdoc cref="Labels.ApproveStart"/>
+    public DateTimeOffset? ApprovedAt { get; init; }
+
     public ResourceQuantity? Requested { get; init; }
 
     /// <summary>Actual size of the volume, or null if the PVC is not bound.</summary>
@@ -102,6 +111,8 @@ internal sealed record VolumeView
             Verification = claim.GetAnnotation(Labels.Verification),
             Standby = StandbyRecord.Parse(claim.GetAnnotation(Labels.Standby)),
             Source = SourceRecord.Parse(claim.GetAnnotation(Labels.Source)),
+            ReplacedBy = ReplacementRecord.Parse(claim.GetAnnotation(Labels.ReplacedBy)),
+            ApprovedAt = SourceRecord.ParseTime(claim.GetAnnotation(Labels.ApproveStart)),
             Requested = claim.Spec?.Resources?.Requests?.TryGetValue("storage", out var requested) == true ? requested : null,
             Capacity = claim.Status?.Capacity?.TryGetValue("storage", out var capacity) == true ? capacity : null,
             StorageClass = claim.Spec?.StorageClassName,

@@ -26,7 +26,7 @@ internal static class MirrorRule
             return null;
 
         var desired = AgentBuilder.Deployment(BootstrapWorkloads.Mirror(cluster, etcd), image, owned);
-        return owned?.Matches(desired) == true ? null : new BootstrapStep.ApplyMirror(Describe(view), desired);
+        return owned?.IsCurrent(desired, view.Now) == true ? null : new BootstrapStep.ApplyMirror(Describe(view), desired);
     }
 
     /// <summary>Polls the mirror. This is a separate rule with a low priority, because a migration must not delay repairs.</summary>

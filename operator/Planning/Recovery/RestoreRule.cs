@@ -24,6 +24,9 @@ internal static class RestoreRule
     {
         if (view.Bootstrapped || view.ClusterId is null || !RestoreSource.IsRequired(view.Desired.Cluster))
             return null;
+        if (HibernationRule.InterruptsImport(view))
+            return FindJob(view) is { } job ? new BootstrapStep.DeleteRestoreJob("stopping the import before the members", job.Uid) : null;
+
         // BootstrapRule handles volumes that may contain other data, and pods on lost nodes.
         var first = view.FindSlot(0)!;
         return first.Identity?.ClusterId == view.ClusterId

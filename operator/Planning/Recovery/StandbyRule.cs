@@ -40,7 +40,7 @@ internal static class StandbyRule
             : BootstrapWorkloads.Follow(cluster);
         var desired = AgentBuilder.Deployment(workload, image, own);
         var purpose = view.WatchesOldSource ? "watching whether the former source returns" : "running the agent for the source";
-        return own?.Matches(desired) == true ? null : new StandbyStep.ApplyFollowAgent(purpose, desired);
+        return own?.IsCurrent(desired, view.Now) == true ? null : new StandbyStep.ApplyFollowAgent(purpose, desired);
     }
 
     public static Step? Promote(ClusterView view)

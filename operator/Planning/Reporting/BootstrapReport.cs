@@ -3,6 +3,7 @@
 using Raft.AgentApi;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Agents;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Recovery;
 
 namespace Raft.Operator.Planning.Reporting;
@@ -55,8 +56,8 @@ internal static class BootstrapReport
     }
 
     private static AgentProblem? FindProblem(ClusterView view) =>
-        BootstrapCheckRule.FindExistingData(view)
-        ?? BootstrapCheckRule.FindMissingRole(view)
+        (StartRule.FindObstacle(view) is { Kind: Obstacle.ExistingData } data ? new AgentProblem(data.Reason, data.Message) : null)
+        ?? AuthorizationRule.FindMissingRole(view)
         ?? (RestoreSource.IsRequired(view.Desired.Cluster) ? RestoreRule.FindProblem(view) : null)
         ?? (view.Status.Mirroring == true ? MirrorRule.FindProblem(view) : null)
         ?? (view.Observation.Bootstrap.Progress?.Failure is { } failure ? AgentProblem.Of(failure) : null);

@@ -2,6 +2,7 @@
 
 using System.Globalization;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Recovery;
 using Raft.Operator.Planning.Rules;
@@ -29,36 +30,36 @@ internal static class ConditionReport
     /// <summary>Time after which a new cluster that is still incomplete counts as degraded.</summary>
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromMinutes(10);
 
-    /// <summary>Returns all conditions. Conditions with an unchanged status keep their last transition time.</summary>
-    public static List<ClusterCondition> Create(ClusterView view, Rule rule, Step step)
+    /// <summary>Returns the findings for all conditions except those of readiness and backups.</summary>
+    public static List<(string Type, Finding Finding)> Create(ClusterView view, Rule rule, Step step)
     {
         var specProblems = PreconditionRule.FindProblems(view);
         var quorumProblem = FindQuorumProblem(view);
-        var rest = SuccessionReport.ExplainBlock(view) ?? HibernationReport.ExplainOutage(view);
+        var rest = StartReport.ExplainBlock(view) ?? HibernationReport.ExplainOutage(view);
         var quorumLost = rest ?? QuorumLost(view, quorumProblem);
         return
         [
-            Condition(view, ConditionTypes.Available, rest ?? Available(view, quorumProblem, quorumLost.Status == true)),
-            Condition(view, ConditionTypes.Progressing, Progressing(view, rule, step)),
-            Condition(view, ConditionTypes.Degraded, rest ?? Degraded(view, quorumProblem, quorumLost.Status == true)),
-            Condition(view, ConditionTypes.QuorumLost, quorumLost),
+            (ConditionTypes.Available, rest ?? Available(view, quorumProblem, quorumLost.Status == true)),
+            (ConditionTypes.Progressing, Progressing(view, rule, step)),
+            (ConditionTypes.Degraded, rest ?? WithActions(view, Degraded(view, quorumProblem, quorumLost.Status == true))),
+            (ConditionTypes.QuorumLost, quorumLost),
             .. Optional(ConditionTypes.RecoveryProposed, RecoveryReport.Create(view, quorumLost.Status == true)),
-            .. BootstrapReport.CreateConditions(view, specProblems.Count == 0).Select(each => Condition(view, each.Type, each.Finding)),
+            .. BootstrapReport.CreateConditions(view, specProblems.Count == 0),
             .. Optional(ConditionTypes.Following, StandbyReport.CreateCondition(view)),
-            Condition(view, ConditionTypes.NoSpace, NoSpace(view)),
-            Condition(view, ConditionTypes.SpecValid, specProblems.Count == 0
+            (ConditionTypes.NoSpace, NoSpace(view)),
+            (ConditionTypes.SpecValid, specProblems.Count == 0
                 ? new Finding(true, "Valid", "the spec is valid")
                 : new Finding(false, "Invalid", string.Join("; ", specProblems))),
-            Condition(view, ConditionTypes.ObjectsOwned, ObjectsOwned(view)),
-            Condition(view, ConditionTypes.StorageResized, VolumeReport.Resized(view)),
+            (ConditionTypes.ObjectsOwned, ObjectsOwned(view)),
+            (ConditionTypes.StorageResized, VolumeReport.Resized(view)),
             .. Optional(ConditionTypes.MovingVolumes, VolumeReport.Moving(view)),
             .. Optional(ConditionTypes.Hibernated, HibernationReport.Create(view)),
-            Condition(view, ConditionTypes.UpToDate, RolloutReport.Create(view, rule, step)),
+            (ConditionTypes.UpToDate, RolloutReport.Create(view, rule, step)),
             .. Optional(ConditionTypes.UpgradeBlocked, UpgradeReport.Create(view)),
-            .. RiskReport.Create(view, step).Select(each => Condition(view, each.Type, each.Finding)),
+            .. RiskReport.Create(view, step),
         ];
 
-        ClusterCondition[] Optional(string type, Finding? finding) => finding is null ? [] : [Condition(view, type, finding)];
+        static (string, Finding)[] Optional(string type, Finding? finding) => finding is null ? [] : [(type, finding)];
     }
 
     /// <summary>Returns the time at which the cluster lost quorum, or null if it has a quorum or has not been bootstrapped.</summary>
@@ -75,7 +76,7 @@ internal static class ConditionReport
     /// </summary>
     private static string? FindQuorumProblem(ClusterView view) =>
         view is { Bootstrapped: true, IsParked: false } && !view.CorruptMembers.Any() && !view.Observation.Bootstrap.IsAccessDenied
-        && SuccessionRule.FindObstacle(view) is null
+        && StartRule.FindObstacle(view) is null
             ? QuorumRule.FindProblem(view)
             : null;
 
@@ -122,21 +123,25 @@ internal static class ConditionReport
             return new Finding(false, Creating, CountHealthy(view));
 
         if (DamagedMemberRule.Describe(view) is { } damage)
-            return new Finding(true, "DataDamaged", EmergencyReport.DescribeOthers(view) is [_, ..] rest ? $"{damage}.{rest}" : damage);
+            return new Finding(true, "DataDamaged", WithOthers(damage, MemberActions.ListRepairs(view)));
         if (view.CorruptMembers.Contains(null))
             return new Finding(true, "DataDamaged", "the members have different data, and the corrupt member is unknown");
         if (OutageReport.FindObstacle(view) is { } obstacle)
             return obstacle with { Status = true };
         if (incomplete.Find(slot => slot.Pod?.IsOutOfMemory == true) is { } killed)
             return new Finding(true, PodTrouble.OutOfMemory, $"{killed.Name}: {killed.Trouble}; {CountHealthy(view)}");
-        var sick = string.Concat(
-            view.Slots.Where(slot => slot.Ailment is not null).Select(slot => $"{slot.Name}: {slot.Ailment!.Description}; "));
+        var ailing = view.Slots.Where(slot => slot.Ailment is not null).ToList();
+        var sick = string.Concat(ailing.Select(slot => $"{slot.Name}: {slot.Ailment!.Description}; "));
         if (quorumProblem is not null)
             return new Finding(true, "NoQuorum", sick + quorumProblem);
         if (QuorumRule.DescribeOutages(view) is { } outages)
             return new Finding(true, "NodeDown", $"{sick}{CountHealthy(view)}; {outages}");
         if (sick.Length > 0)
-            return new Finding(true, "MemberSick", sick + CountHealthy(view));
+        {
+            var others = MemberActions.ListRepairs(view).ExceptBy(ailing.Select(slot => slot.Name), repair => repair.Member);
+            return new Finding(true, "MemberSick", WithOthers(sick + CountHealthy(view), others));
+        }
+
         if (incomplete.Count == 0)
             return new Finding(false, "AllHealthy", CountHealthy(view));
         if (stuck is null && Previous(view, ConditionTypes.Degraded)?.Reason == Phases.Waking && HibernationReport.IsRecent(view))
@@ -146,6 +151,12 @@ internal static class ConditionReport
             ? new Finding(true, "PodTrouble", $"{stuck.Name}: {stuck.Trouble}; {CountHealthy(view)}")
             : new Finding(true, MemberUnhealthy, $"{incomplete[0].Name} {state}; {CountHealthy(view)}");
     }
+
+    private static Finding WithActions(ClusterView view, Finding degraded) =>
+        degraded.Status == true ? degraded with { Actions = MemberActions.List(view) } : degraded;
+
+    private static string WithOthers(string message, IEnumerable<ClusterAction> repairs) =>
+        MemberActions.DescribeOthers(repairs) is [_, ..] others ? $"{message}.{others}" : message;
 
     /// <summary>
     /// Whether the pod still has a problem after the start timeout. Problems before the timeout are ignored, because new pods are reported
@@ -159,7 +170,8 @@ internal static class ConditionReport
     public static bool IsJoining(MemberSlot slot) => !slot.IsVoter || slot is { ReportsReady: true, CaughtUp: true };
 
     private static bool IsCreating(ClusterView view, string type) =>
-        Previous(view, type) is null or { Reason: Creating } || (!view.Bootstrapped && Previous(view, type)?.Reason == Phases.Hibernated);
+        Previous(view, type) is null or { Reason: Creating }
+        || (!view.Bootstrapped && Previous(view, type)?.Reason is Phases.Hibernated or StartObstacle.Replaced);
 
     /// <summary>
     /// Computes the QuorumLost condition. It becomes true only after a grace period, because a restart can briefly interrupt quorum without
@@ -223,9 +235,6 @@ internal static class ConditionReport
         var members = Math.Max(view.Desired.Replicas, view.Move.IsActive ? view.VoterCount : 0);
         return string.Create(CultureInfo.InvariantCulture, $"{view.HealthyVoters} of {members} members are healthy");
     }
-
-    private static ClusterCondition Condition(ClusterView view, string type, Finding finding) =>
-        finding.ToCondition(type, view.Status.Conditions, view.Desired.Cluster.Metadata.Generation, view.Now.UtcDateTime);
 
     private static ClusterCondition? Previous(ClusterView view, string type) =>
         view.Status.Conditions?.FirstOrDefault(condition => condition.Type == type);

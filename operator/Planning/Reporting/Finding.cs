@@ -12,6 +12,9 @@ internal sealed record Finding(bool? Status, string Reason, string Message)
 {
     public const string UnreadableReason = "Unreadable";
 
+    /// <summary>The actions that the message offers. They go into <c>status.actions</c>, so <see cref="Read"/> returns none.</summary>
+    public IReadOnlyList<ClusterAction> Actions { get; init; } = [];
+
     /// <param name="problem">The value of <see cref="IRaftResource.Unreadable"/>.</param>
     public static Finding Unreadable(string problem) => new(false, UnreadableReason, problem);
 

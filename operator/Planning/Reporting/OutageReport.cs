@@ -12,7 +12,7 @@ internal static class OutageReport
     /// <summary>Returns why the operator cannot determine whether there is a quorum, or null if it can.</summary>
     public static Finding? FindObstacle(ClusterView view)
     {
-        if (BootstrapCheckRule.FindMissingRole(view) is { } denied)
+        if (AuthorizationRule.FindMissingRole(view) is { } denied)
             return new Finding(null, denied.Reason, denied.Message);
 
         // A pod is ready only while its member follows a leader.

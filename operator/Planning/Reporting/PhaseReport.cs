@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Lineage;
 
 namespace Raft.Operator.Planning.Reporting;
 
@@ -22,6 +23,8 @@ internal static class PhaseReport
             return Phases.Creating;
         if (view.IsWaking && !IsTrue(conditions, ConditionTypes.Degraded))
             return Phases.Waking;
+        if (Finding.Read(conditions, ConditionTypes.Available)!.Reason == StartObstacle.Replaced)
+            return Phases.Degraded;
         var absent = view.Slots.Where(slot => slot.Ordinal < view.Desired.Replicas && !slot.IsCurrent).ToList();
         var hasNoOtherFault = Finding.Read(conditions, ConditionTypes.Degraded)!.Reason == ConditionReport.MemberUnhealthy;
         if (view.Move.IsActive && (!IsTrue(conditions, ConditionTypes.Degraded)

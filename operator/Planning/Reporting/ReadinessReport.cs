@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Reporting;
@@ -29,8 +30,8 @@ internal static class ReadinessReport
         // This comes first, because Secrets that lock the operator out look like a lost quorum.
         if ((view.Secrets.Refusal ?? view.Secrets.Mismatch) is { } distrust)
             return ReadyState.Stalled(new(false, "SecretsNotTrusted", distrust));
-        if (Read(ConditionTypes.Available) is { Reason: SuccessionReport.Replaced } replaced)
-            return ReadyState.Stalled(replaced);
+        if (StartReport.Explain(view) is { Reason: StartObstacle.Replaced or StartObstacle.EmptyVolumes } block)
+            return ReadyState.Stalled(block);
         foreach (var (type, status, seconds) in Stalls.Where(stall => !view.IsParked || stall.Type == ConditionTypes.SpecValid))
         {
             // The change that gives a full cluster more space must not fail because the cluster is full.

@@ -12,7 +12,7 @@ internal static class RecoveryReport
     /// <summary>Returns null if the condition does not apply to the cluster.</summary>
     public static Finding? Create(ClusterView view, bool quorumLost) => view.Status.Recovery switch
     {
-        { State: RecoveryStates.Proposed } recovery => new(true, "AwaitingApproval", string.Join(' ', Describe(view, recovery))),
+        { State: RecoveryStates.Proposed } recovery => Propose(view, recovery),
         { State: RecoveryStates.Approved or RecoveryStates.Fencing or RecoveryStates.Reforming } recovery =>
             new(false, "Approved", $"recovery {recovery.Proposal} is in progress"),
         _ when !view.MembersKnown && quorumLost => ExplainAbsence(view),
@@ -33,18 +33,36 @@ internal static class RecoveryReport
 
         if (!QuorumAssessment.IsDue(view.Desired.Cluster, view.Now) || assessment.Propose() is not null)
             return new(false, "Pending", $"waiting for spec.recovery.proposeAfterSeconds; lost members: {ListLost(assessment)}");
-        return missing.Length > 0
-            ? new(false, "SurvivorsUnreachable", $"quorum is permanently lost; a recovery requires one of these members: {missing}")
-            : new(
-                false, "NoBackup",
-                "no voter has usable data, and the cluster has no intact RaftBackup; to restore directly from a store, create a "
-                + "RaftCluster with spec.bootstrap; writes after that backup are lost");
+        if (missing.Length > 0)
+            return new(false, "SurvivorsUnreachable", $"quorum is permanently lost; a recovery requires one of these members: {missing}");
+
+        var restore = new ClusterAction
+        {
+            Kind = ActionKinds.RestoreBackup,
+            CanLoseWrites = true,
+            Description = "to restore directly from a store, create a RaftCluster with spec.bootstrap; writes after that backup are lost",
+        };
+        var message = $"no voter has usable data, and the cluster has no intact RaftBackup; {restore.Description}";
+        return new(false, "NoBackup", message) { Actions = [restore] };
     }
 
-    private static IEnumerable<string> Describe(ClusterView view, RecoveryStatus recovery)
+    private static Finding Propose(ClusterView view, RecoveryStatus recovery)
     {
-        var (assessment, names) = (new QuorumAssessment(view), view.Desired.Names);
-        yield return $"Quorum cannot be restored without a recovery. Lost members: {ListLost(assessment)}.";
+        var assessment = new QuorumAssessment(view);
+        var approval = new ClusterAction
+        {
+            Kind = ActionKinds.ApproveRecovery,
+            Member = recovery.Survivor?.Name,
+            CanLoseWrites = true,
+            Description = string.Join(' ', DescribeRisks(view, recovery, assessment)),
+            Command = UserCommands.Request(view.Desired.Names, Labels.ApproveRecovery, recovery.Proposal ?? ""),
+        };
+        var message = $"Quorum cannot be restored without a recovery. Lost members: {ListLost(assessment)}. {approval.Description}";
+        return new(true, "AwaitingApproval", message + Approval.Describe(approval)) { Actions = [approval] };
+    }
+
+    private static IEnumerable<string> DescribeRisks(ClusterView view, RecoveryStatus recovery, QuorumAssessment assessment)
+    {
         yield return recovery.Survivor is { } survivor ? DescribeLoss(view, survivor) : DescribeLoss(recovery.Backup!);
 
         var unreachable = assessment.Unreachable.Where(member => member.Name != recovery.Survivor?.Name).ToList();
@@ -54,8 +72,6 @@ internal static class RecoveryReport
         var nodes = assessment.Lost.Concat(unreachable).Select(member => FindUncertainNode(view, member)).OfType<string>().Distinct();
         if (string.Join(", ", nodes) is { Length: > 0 } list)
             yield return $"Former members could still be running on these nodes; switch off those that are not Ready: {list}.";
-        yield return $"To approve, run: kubectl annotate -n {names.Namespace} raftcluster {names.Cluster} "
-            + $"{Labels.ApproveRecovery}={recovery.Proposal}";
     }
 
     private static string DescribeLoss(ClusterView view, RecoverySurvivor survivor)

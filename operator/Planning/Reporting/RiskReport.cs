@@ -3,6 +3,7 @@
 using k8s.Models;
 using Raft.AgentApi;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Rules;
@@ -24,7 +25,7 @@ internal static class RiskReport
         (string Type, Finding? Problem)[] warnings =
         [
             (ConditionTypes.RepairBlocked, EmergencyReport.Create(view)),
-            (ConditionTypes.SecondWriter, SuccessionReport.CreateWarning(view)),
+            (ConditionTypes.SecondWriter, StartReport.CreateWarning(view)),
             (ConditionTypes.CertificateExpiring, StandbyReport.WarnOfExpiry(view)),
             (ConditionTypes.StepFailing, StuckSteps(view.Deferred.Remaining(step))),
             (ConditionTypes.NearQuota, Quota(view)),
@@ -81,10 +82,10 @@ internal static class RiskReport
             return null;
         if (view.Leader is null)
             return Finding.Read(view.Status.Conditions, ConditionTypes.FieldIgnored) is { Status: true } earlier ? earlier : null;
-        return StandbyRecordRule.HasFollowedSource(view) ? null : new(
+        return RoleRecordRule.HasFollowedSource(view) ? null : new(
             true, "NotAStandby",
             "spec.bootstrap.follow has no effect, because only a new cluster with new volumes becomes a standby. "
-            + $"{StandbyReport.DescribeFailback(view)} Otherwise, revert that field.");
+            + $"{StartActions.FailBack(view.Desired.Names).Description} Otherwise, revert that field.");
     }
 
     private static Finding? OpenAccess(RaftClusterSpec spec) => ClientModes.IsRelaxed(spec.Tls.ClientMode) && spec.Auth?.Enabled == false

@@ -3,6 +3,7 @@
 using System.Globalization;
 using Raft.AgentApi;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Recovery;
 
@@ -11,9 +12,6 @@ namespace Raft.Operator.Planning.Reporting;
 /// <summary>Reports a standby in <c>status.standby</c> and in the condition Following.</summary>
 internal static class StandbyReport
 {
-    /// <summary>Precedes the command in a message. The plugin shows only the text before it.</summary>
-    public const string Approval = " To approve, run: ";
-
     /// <summary>The reason while a user must stop etcd, and confirm that.</summary>
     public const string AwaitingStop = "AwaitingStop";
 
@@ -48,13 +46,9 @@ internal static class StandbyReport
     {
         _ when view.IsParked && view.Status.Standby.IsStandby() => new(
             null, Phases.Hibernated, $"the standby is parked, and does not follow; {HistoryWarning}"),
-        null => view.StandbyStatus is null ? null : Finding.Read(view.Status.Conditions, ConditionTypes.Following),
+        null => view.StandbyStatus is null ? null : KeepWithoutLeader(view),
         { Status.Phase: StandbyPhases.Promoted } => new(false, StandbyPhases.Promoted, "the cluster has been promoted, which is final"),
-        { Status.Phase: StandbyPhases.Frozen } frozen => new(
-            false, StandbyPhases.Frozen,
-            $"The cluster is frozen for the promotion of its standby. {DescribeFailback(view)} Only if the standby is lost, release this "
-            + "cluster by force, which raises the revision. If the standby has been promoted, its writes are then lost, and it must stay "
-            + $"off.{Command(view, PromotionAction.Force, frozen.Status.Revision)}"),
+        { Status.Phase: StandbyPhases.Frozen } frozen => ExplainFreeze(view, frozen),
         { HasAgent: true } standby when standby.Status.IsPromoting() => ExplainPromotion(view, standby),
         { Status: { Phase: StandbyPhases.Following, SourceResponds: true } status } => new(true, StandbyPhases.Following, Describe(status)),
         var standby => ExplainStop(view, standby),
@@ -69,11 +63,6 @@ internal static class StandbyReport
             && Finding.Read(view.Status.Conditions, ConditionTypes.CertificateExpiring) is { Status: true } earlier => earlier,
         _ => null,
     };
-
-    public static string DescribeFailback(ClusterView view) =>
-        "To fail back once the other cluster serves, remove this manifest from Git, delete this RaftCluster and its PVCs "
-        + $"(`kubectl delete pvc -n {view.Desired.Names.Namespace} -l {Labels.Cluster}={view.Desired.Names.Cluster}`), create it again "
-        + "with spec.bootstrap.follow for that cluster, and promote it.";
 
     /// <summary>Whether the condition calls for a user.</summary>
     public static bool IsProblem(ClusterCondition condition) =>
@@ -91,29 +80,70 @@ internal static class StandbyReport
         (status.AbandonedBecause is { } reason ? $"; the last promotion was abandoned: {reason}" : "")
         + (status.IsReleasePending() ? $"; {PendingRelease}" : "");
 
+    /// <summary>The last state remains, but only a leader could act on an approval.</summary>
+    private static Finding? KeepWithoutLeader(ClusterView view)
+    {
+        if (Finding.Read(view.Status.Conditions, ConditionTypes.Following) is not { } last)
+            return null;
+        return last with
+        {
+            Message = Approval.Omit(last.Message, view.Status),
+            Actions = last.Reason == StandbyPhases.Frozen ? [StartActions.FailBack(view.Desired.Names)] : [],
+        };
+    }
+
+    private static Finding ExplainFreeze(ClusterView view, StandbyView frozen)
+    {
+        var failback = StartActions.FailBack(view.Desired.Names);
+        var release = new ClusterAction
+        {
+            Kind = ActionKinds.ReleaseSource,
+            CanLoseWrites = true,
+            Description = "Only if the standby is lost, release this cluster by force, which raises the revision. If the standby has been "
+                + "promoted, its writes are then lost, and it must stay off.",
+            Command = Command(view, PromotionAction.Force, frozen.Status.Revision),
+        };
+        var state = $"The cluster is frozen for the promotion of its standby. {failback.Description}";
+        return Offer(false, StandbyPhases.Frozen, state, release) with { Actions = [failback, release] };
+    }
+
     private static Finding ExplainPromotion(ClusterView view, StandbyView standby)
     {
         var (status, cancel) = (standby.Status, $"`kubectl raft promote {view.Desired.Names.Cluster} --cancel`");
         var problem = standby.Problem is null ? "" : $" The agent reports: {standby.Problem}.";
         return standby switch
         {
-            { IsUnwatched: true } => new(
-                false, Unwatched,
-                $"The standby does not serve: {standby.Problem}. Start etcd again, which stays frozen, wait until this message disappears, "
-                + "and stop it again. Or promote by force, "
-                + (status.SourceResponds ? "once etcd has been silent for 10 s." : $"with `--force`. {OfferForce(view, standby)}")),
-            { Status: { Phase: StandbyPhases.Drained, SourceIsEtcd: true } } => new(
-                true, AwaitingStop,
-                (status.SourceResponds
-                    ? $"etcd is frozen, and the standby has all its writes.{problem} Stop all members of etcd."
-                    : $"etcd was frozen, and no longer responds.{problem} Make sure that all its members have stopped.")
-                + Command(view, PromotionAction.Confirm, status.Attempt)),
+            { IsUnwatched: true } => ExplainUnwatched(view, standby),
+            { Status: { Phase: StandbyPhases.Drained, SourceIsEtcd: true } } => AwaitStop(view, status, problem),
             { Status: { Phase: StandbyPhases.Confirmed, SourceIsEtcd: true }, Problem: not null } => new(
                 false, PromotionBlocked,
                 $"etcd is frozen, and the standby does not serve yet.{problem} The promotion completes by itself once all members of etcd "
                 + $"have stopped. To return to etcd, run {cancel}."),
             _ => new(true, "Promoting", $"{DescribePhase(status)}.{problem} To abandon it, run {cancel}."),
         };
+    }
+
+    private static Finding ExplainUnwatched(ClusterView view, StandbyView standby)
+    {
+        var state = $"The standby does not serve: {standby.Problem}. Start etcd again, which stays frozen, wait until this message "
+            + "disappears, and stop it again. Or promote by force,";
+        return standby.Status.SourceResponds
+            ? new(false, Unwatched, $"{state} once etcd has been silent for 10 s.")
+            : Offer(false, Unwatched, $"{state} with `--force`.", Force(view, standby));
+    }
+
+    private static Finding AwaitStop(ClusterView view, FollowStatus status, string problem)
+    {
+        var state = status.SourceResponds
+            ? "etcd is frozen, and the standby has all its writes."
+            : "etcd was frozen, and no longer responds.";
+        var confirmation = new ClusterAction
+        {
+            Kind = ActionKinds.ConfirmPromotion,
+            Description = status.SourceResponds ? "Stop all members of etcd." : "Make sure that all its members have stopped.",
+            Command = Command(view, PromotionAction.Confirm, status.Attempt),
+        };
+        return Offer(true, AwaitingStop, state + problem, confirmation);
     }
 
     private static string DescribePhase(FollowStatus status) =>
@@ -133,24 +163,32 @@ internal static class StandbyReport
         var state = status.IsPromoting()
             ? $"{DescribePhase(status)}. The agent is missing: {cause}.{(status.SourceIsEtcd ? " Keep etcd running meanwhile." : "")}"
             : $"The standby keeps its data, but does not follow: {cause}{DescribeAbandonment(status)}.";
-        var force = status.SourceResponds ? $"A forced promotion is refused: {StandbyRule.ForceRefusal}" : OfferForce(view, standby);
-        return new(false, reason, $"{state} {force}");
+        return status.SourceResponds
+            ? new(false, reason, $"{state} A forced promotion is refused: {StandbyRule.ForceRefusal}")
+            : Offer(false, reason, state, Force(view, standby));
     }
 
     private static string NameSource(ClusterView view) =>
         view.Desired.Cluster.Spec.Bootstrap?.Follow is { } follow ? $" (source: {string.Join(", ", follow.Endpoints)})" : "";
 
-    private static string OfferForce(ClusterView view, StandbyView standby)
+    private static ClusterAction Force(ClusterView view, StandbyView standby)
     {
         var loss = string.Create(
             CultureInfo.InvariantCulture,
             $"A forced promotion at revision {standby.Status.Revision} may lose the source's writes since {standby.CurrentAt:u}.");
         loss += standby.HasAgent ? "" : " Without an agent, nothing has checked that the source is off.";
-        return $"{loss} It raises the revision, and the source must stay off."
-            + Command(view, PromotionAction.Force, standby.Status.Revision);
+        return new()
+        {
+            Kind = ActionKinds.ForcePromotion,
+            CanLoseWrites = true,
+            Description = $"{loss} It raises the revision, and the source must stay off.",
+            Command = Command(view, PromotionAction.Force, standby.Status.Revision),
+        };
     }
 
+    private static Finding Offer(bool status, string reason, string state, ClusterAction action) =>
+        new(status, reason, $"{state} {action.Description}{Approval.Describe(action)}") { Actions = [action] };
+
     private static string Command(ClusterView view, PromotionAction action, long number) =>
-        $"{Approval}kubectl annotate -n {view.Desired.Names.Namespace} raftcluster {view.Desired.Names.Cluster} "
-        + $"{Labels.Promote}={new PromotionRequest(action, view.ClusterId!.Value, number)}";
+        UserCommands.Request(view.Desired.Names, Labels.Promote, $"{new PromotionRequest(action, view.ClusterId!.Value, number)}");
 }

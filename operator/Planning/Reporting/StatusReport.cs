@@ -11,7 +11,9 @@ internal static class StatusReport
 {
     public static RaftClusterStatus Create(ClusterView view, Rule rule, Step step)
     {
-        var conditions = ConditionReport.Create(view, rule, step);
+        var findings = ConditionReport.Create(view, rule, step);
+        var conditions = findings.ConvertAll(each =>
+            each.Finding.ToCondition(each.Type, view.Status.Conditions, view.Desired.Cluster.Metadata.Generation, view.Now.UtcDateTime));
         conditions.AddRange(ReadinessReport.Create(view, rule, step, conditions)
             .ToConditions(view.Status.Conditions, view.Desired.Cluster.Metadata.Generation, view.Now.UtcDateTime));
         var backups = BackupSummary.Create(view.Observation.Backups, view.Status.ClusterId);
@@ -53,8 +55,20 @@ internal static class StatusReport
             Withdrawal = view.Growth.Withdrawal,
             RebalancedAt = PlacementRule.FindRoundStart(view, restartsMember: rule.MovesMembers),
             Backup = backups is null ? null : backups.Status with { Former = BackupSummary.FindFormerRanges(view) },
+            Actions = ListActions(view, findings) is [_, ..] actions ? actions : null,
             Conditions = conditions,
         };
+    }
+
+    /// <summary>A blocked repair explains the other problems, so its actions come first.</summary>
+    private static List<ClusterAction> ListActions(ClusterView view, List<(string Type, Finding Finding)> findings)
+    {
+        var offers = findings.OrderBy(each => each.Type != ConditionTypes.RepairBlocked).Select(each => each.Finding);
+        var actions =
+            from finding in offers.Prepend(StartReport.Explain(view)).OfType<Finding>()
+            from action in finding.Actions
+            select action with { Reason = finding.Reason };
+        return [.. actions.DistinctBy(action => (action.Kind, action.Member))];
     }
 
     private static List<MemberStatus> Members(ClusterView view)

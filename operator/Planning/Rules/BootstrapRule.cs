@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Rules;

@@ -49,7 +49,7 @@ internal static class DamagedMemberRule
     /// </summary>
     public static Step? TransferLeadership(ClusterView view) =>
         view.Leader is { } leader && (IsRequested(leader) || (FindDamage(view, leader) is not null && Dependencies.HasNoLearner(view)))
-        && TransferTarget.Select(view, mustBeUpdated: false) is { } target && !(IsRequested(target) && FindDamage(view, leader) is null)
+        && FindNextLeader(view, leader) is { } target
             ? MoveLeader(leader, target)
             : null;
 
@@ -57,6 +57,12 @@ internal static class DamagedMemberRule
         [.. view.Slots.Where(slot => slot.IsVoter && FindDamage(view, slot) is not null)];
 
     public static bool CanReplace(ClusterView view, MemberSlot slot) => !slot.IsLeader && view.CanRemove(slot);
+
+    /// <summary>Whether a request to replace an unhealthy voter would succeed without any other repair.</summary>
+    public static bool AcceptsRequest(ClusterView view, MemberSlot slot) =>
+        slot is { IsVoter: true, Pod: not null } && view.CanRemove(slot)
+        && (!slot.IsLeader || FindNextLeader(view, slot) is not null)
+        && !view.Slots.Any(other => other.Member is { IsLearner: true } && HealthRule.HasKnownFault(view, other));
 
     /// <summary>Returns a description of all damaged members, or null if there are none.</summary>
     public static string? Describe(ClusterView view)
@@ -116,6 +122,12 @@ internal static class DamagedMemberRule
     /// </summary>
     private static bool StaysForNow(ClusterView view, MemberSlot slot) =>
         slot is { HasDamagedStore: true, Votes: true } && (view.VoterCount < view.Size || view.CanRestart(slot));
+
+    /// <summary>A member that a user has marked may have wrong data, so it takes over only from a damaged leader.</summary>
+    private static MemberSlot? FindNextLeader(ClusterView view, MemberSlot leader) =>
+        TransferTarget.Select(view, mustBeUpdated: false) is { } target && !(IsRequested(target) && FindDamage(view, leader) is null)
+            ? target
+            : null;
 
     private static bool IsRequested(MemberSlot slot) => slot is { IsVoter: true, Pod.ReplacementRequested: true };
 

@@ -20,8 +20,7 @@ internal static class FullRestartRule
         return "the members run release 0.0.1, so the operator changes nothing. Their upgrade stops all members and cannot be rolled "
             + (ImageName.Of(spec) == view.Upgrade.CurrentImage
                 ? "back. To prepare it, set spec.version to a current version"
-                : $"back. To approve it: kubectl annotate --overwrite -n {names.Namespace} raftcluster {names.Cluster} "
-                    + $"{Labels.ApproveUpgrade}={spec.Version}");
+                : $"back. To approve it: {UserCommands.Approve(names, Labels.ApproveUpgrade, spec.Version)}");
     }
 
     /// <summary>Restarts one member first, so that an image that does not start leaves the cluster available.</summary>

@@ -16,6 +16,10 @@ internal static class HealthRule
     public static Step.Wait WaitFor(ClusterView view, MemberSlot unhealthy) =>
         new($"waiting for {unhealthy.Name}: {Explain(view, unhealthy)}", RequeueIntervals.Short);
 
+    /// <summary>Whether the pod, the node or the member itself reports something that does not pass by itself.</summary>
+    public static bool HasKnownFault(ClusterView view, MemberSlot slot) =>
+        slot.Trouble is not null || slot.Ailment is { IsPassing: false } || view.Observation.Outages.ContainsKey(slot.Ordinal);
+
     /// <summary>Returns why a member is not healthy, or has not caught up.</summary>
     public static string Explain(ClusterView view, MemberSlot unhealthy)
     {

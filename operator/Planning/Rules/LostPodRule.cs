@@ -42,11 +42,20 @@ internal static class LostPodRule
         if (FindOutage(view, slot) is not { } outage)
             return null;
 
-        var replace = $"kubectl raft replace -n {view.Desired.Names.Namespace} {slot.Name}";
+        var replace = UserCommands.Replace(view.Desired.Names, slot.Name);
         var shortcut = outage.HasLocalVolume || outage.Since is null
-            ? view.CanRemove(slot) ? $". To replace it now: {replace}" : ""
+            ? DamagedMemberRule.AcceptsRequest(view, slot) ? $". To replace it now: {replace}" : ""
             : ". If you are sure that the node is powered off, the pod can move now and keep its volume: "
                 + $"kubectl taint node {outage.Node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute";
+        return DescribeWait(view, slot) + shortcut;
+    }
+
+    /// <summary>Describes the outage of the slot's node, and the operator's next step. Returns null if the node is up.</summary>
+    public static string? DescribeWait(ClusterView view, MemberSlot slot)
+    {
+        if (FindOutage(view, slot) is not { } outage)
+            return null;
+
         var replacesAt = (slot.Pod?.DeletionTimestamp ?? outage.EvictsAt + PodTemplateBuilder.GracePeriod) + Patience(view);
         var next = slot switch
         {
@@ -58,7 +67,7 @@ internal static class LostPodRule
             _ when replacesAt is null => "the pod tolerates this, so the operator waits for the node",
             _ => $"unless it returns, the operator replaces the member and its volume at about {replacesAt:u}",
         };
-        return $"node {outage.Node} {(outage.Since is { } since ? $"has been down since {since:u}" : "no longer exists")}; {next}{shortcut}";
+        return $"node {outage.Node} {(outage.Since is { } since ? $"has been down since {since:u}" : "no longer exists")}; {next}";
     }
 
     private static TimeSpan Patience(ClusterView view) => TimeSpan.FromSeconds(view.Desired.Cluster.Spec.Recovery.LostPodSeconds);

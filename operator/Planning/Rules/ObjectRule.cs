@@ -2,6 +2,7 @@
 
 using k8s;
 using k8s.Models;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
 
@@ -52,7 +53,7 @@ internal static class ObjectRule
     {
         yield return view.Desired.ServiceAccount;
         yield return view.Desired.PeerService;
-        if (StandbyRecordRule.Judge(view) is null or RetainedStandby.Accepted)
+        if (RetainedVolumes.Judge(view) is null or RetainedStandby.Accepted)
             yield return view.Desired.ClientService;
         if (view.Desired.Cluster.Spec.DisruptionBudget.Enabled)
             yield return CreateBudget(view);

@@ -12,6 +12,8 @@ internal static class RestartGuard
         var slot = view.Slots.First(one => one.Name == restart.Name);
         if (WouldLoseData(view, slot))
             return new Step.Wait($"{slot.Name} cannot restart, because its PVC is marked for deletion", RequeueIntervals.Medium);
+        if (slot is { Pod.IsRestoringFiles: true, Volume.Terminating: false })
+            return new Step.Wait($"{slot.Name} does not restart: {slot.Delay}", RequeueIntervals.Medium);
         if (slot is { HasDamagedStore: true, Votes: true })
             return new Step.Wait($"{slot.Name} keeps running, because its damaged store may not start again", RequeueIntervals.Medium);
         return slot.Working && view.PodRejection is { } cause

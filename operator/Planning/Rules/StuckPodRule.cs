@@ -29,7 +29,7 @@ internal static class StuckPodRule
     public static Step? DeletePodOfEarlierCluster(ClusterView view)
     {
         var earlier = view.Slots.LastOrDefault(slot =>
-            slot.Pod is { Terminating: false, ClusterUid: { } uid } && uid != view.Desired.Uid);
+            slot.Pod is { Terminating: false, IsRestoringFiles: false, ClusterUid: { } uid } && uid != view.Desired.Uid);
         return earlier is null
             ? null
             : new Step.DeletePod($"{earlier.Name} belongs to an earlier cluster with this name", earlier.Name, earlier.Pod!.Uid);
@@ -57,7 +57,7 @@ internal static class StuckPodRule
 
     private static bool IsStuck(ClusterView view, MemberSlot slot)
     {
-        if (slot is not { IsReady: false, HasDamagedStore: false, Pod: { Terminating: false } pod })
+        if (slot is not { IsReady: false, HasDamagedStore: false, Pod: { Terminating: false, IsRestoringFiles: false } pod })
             return false;
         if (slot.AwaitsIdentity)
             return true;

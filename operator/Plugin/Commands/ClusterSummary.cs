@@ -3,6 +3,7 @@
 using k8s;
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
 
@@ -22,14 +23,20 @@ internal sealed record ClusterSummary(
     /// <inheritdoc cref="AccessStatus.CopiedRoles"/>
     public IList<string>? CopiedRoles { get; private init; }
 
+    /// <inheritdoc cref="RaftClusterStatus.Actions"/>
+    public IList<ClusterAction>? Actions { get; private init; }
+
     public static async Task<ClusterSummary> ReadAsync(Invocation call, RaftCluster cluster)
     {
         var status = cluster.Status ?? new();
         var findingOperator = OperatorPods.FindAsync(call);
         var survey = await MemberSurvey.TakeAsync(call, cluster);
         var isOperatorDown = (await findingOperator)?.Any(OperatorPods.IsReady) == false;
+
+        // The operator does not ask the pods of a blocked cluster, which another tool may have started.
+        var isBlocked = Invocation.Condition(cluster, ConditionTypes.Available)?.Reason == StartObstacle.Replaced;
         var staleness = isOperatorDown ? "no pod of the operator is ready, so nothing updates the status or repairs members"
-            : survey.Contradiction is { } fact ? $"the operator's last report is out of date: {fact}"
+            : survey.Contradiction is { } fact && !isBlocked ? $"the operator's last report is out of date: {fact}"
             : null;
         List<ProblemSummary> problems =
         [
@@ -47,6 +54,7 @@ internal sealed record ClusterSummary(
             survey.Tolerance, status.Access?.AuthEnabled, status.Backup?.LastVerifiedAt, status.Backup?.Recoverable, survey.Members,
             problems, survey.Notice, staleness is null ? null : true, status.Backup?.Former, status.Standby)
         {
+            Actions = status.Actions,
             CopiedUsers = status.Standby.RejectsWrites() ? null : status.Access?.CopiedUsers,
             CopiedRoles = status.Standby.RejectsWrites() ? null : status.Access?.CopiedRoles,
         };

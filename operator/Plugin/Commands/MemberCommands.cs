@@ -54,37 +54,51 @@ internal static class MemberCommands
             throw new PluginException($"no other healthy member has the data of {name}; add or repair members first");
 
         if (Invocation.Condition(cluster, ConditionTypes.Degraded) is { Reason: "NodeDown" } outage)
-            await Console.Error.WriteLineAsync($"warning: {Terminal.Clean(outage.Message.Split(". To replace it now")[0])}");
+        {
+            var warning = cluster.Status.FindAction(ActionKinds.ReplaceMember, name)?.Description ?? outage.Message;
+            await Console.Error.WriteLineAsync($"warning: {Terminal.Clean(warning)}");
+        }
+
+        var unhealthy = cluster.Status.Members.Where(member => member.Health != "Healthy").Select(member => member.Name).ToList();
+        if (unhealthy is [var first, ..] && !unhealthy.Contains(name))
+        {
+            await Console.Error.WriteLineAsync(
+                $"warning: the replacement waits until {Terminal.Clean(first)} is healthy, even if you interrupt this command. To withdraw "
+                + $"it, run: kubectl annotate pod -n {cluster.Namespace()} {name} {Labels.Replace}-");
+        }
+
         call.Confirm($"{name} loses its PVC, and copies the data from the other members. Healthy other members: {others}.");
         if (await call.AnnotateAsync<V1Pod>(name, Labels.Replace, "true"))
         {
-            // The other damaged members can keep the cluster from its usual phase.
-            await call.WaitAsync<RaftCluster>(cluster.Name(), current =>
-                HasEnded(current, member => member.Id == id) || (FindEmergency(current)?.Reason == EmergencyReport.SeveralDamaged
-                    && current.Status.Members!.Any(member => member.Name == name && member.Id != id && member.Role == "Follower"))
-                    ? null
-                    : Invocation.Activity(current));
+            await call.WaitAsync<RaftCluster>(
+                cluster.Name(),
+                current => HasEnded(current, member => member.Id == id) || IsBack(current, name, id) ? null : Invocation.Activity(current));
             call.Say($"{name} has been replaced.");
         }
     }
 
-    private static Finding? FindEmergency(RaftCluster cluster) =>
-        new[] { ConditionTypes.RepairBlocked, ConditionTypes.QuorumLost }.Select(type => Invocation.Condition(cluster, type))
-            .FirstOrDefault(condition => condition?.Status == true);
-
-    /// <summary>In an emergency, the operator accepts only the replacements that its message offers.</summary>
+    /// <summary>Refuses a request that would only wait, and take effect at some later time.</summary>
     private static void RequireWayOut(RaftCluster cluster, string name)
     {
-        if (FindEmergency(cluster) is not { } emergency)
-            return;
-        var isDamaged = Invocation.Condition(cluster, ConditionTypes.Degraded)?.Message.Split(EmergencyReport.OthersPreface)[0]
-            .Contains($"{name}: ", StringComparison.Ordinal) == true;
-        var command = EmergencyReport.ReplaceCommand(ClusterNames.Of(cluster), name);
-        var isOffered = emergency.Message.Contains(command, StringComparison.Ordinal);
-        var isHealthy = cluster.Status.Members!.Any(member => member.Name == name && member.Health == "Healthy");
-        if (emergency.Reason != EmergencyReport.SeveralDamaged || isHealthy || (isDamaged && !isOffered))
-            throw new PluginException($"{name} cannot be replaced now: {emergency.Message}");
+        var member = cluster.Status.Members!.First(one => one.Name == name);
+        var emergency = FindProblem(cluster, ConditionTypes.RepairBlocked) ?? FindProblem(cluster, ConditionTypes.QuorumLost);
+        var isUnlisted = cluster.Status.Actions is not null && cluster.Status.FindAction(ActionKinds.ReplaceMember, name) is null;
+        var isRefused = member.Health is "Healthy" or "Lagging" ? emergency is not null : isUnlisted && member.Learner != true;
+        if (isRefused)
+        {
+            var cause = (emergency ?? FindProblem(cluster, ConditionTypes.Degraded))?.Message ?? "see `kubectl raft status`";
+            throw new PluginException($"{name} cannot be replaced now: {cause}");
+        }
     }
+
+    private static Finding? FindProblem(RaftCluster cluster, string type) =>
+        Invocation.Condition(cluster, type) is { Status: true } problem ? problem : null;
+
+    /// <summary>Other members can keep the cluster from its usual phase for a long time.</summary>
+    private static bool IsBack(RaftCluster cluster, string name, string formerId) =>
+        cluster.Status.Members?.FirstOrDefault(one => one.Name == name) is { Role: "Follower" or "Leader", Id: { } id } member
+        && id != formerId && (member.Health == "Healthy" || FindProblem(cluster, ConditionTypes.RepairBlocked) is not null)
+        && cluster.Status.Members.Any(other => other.Name != name && other.Health != "Healthy");
 
     private static bool HasEnded(RaftCluster cluster, Func<MemberStatus, bool> isOld) =>
         cluster.Status is { Phase: Phases.Running or StandbyPhases.Following or StandbyPhases.Stalled or StandbyPhases.Frozen }

@@ -57,10 +57,14 @@ internal sealed record MemberSurvey(List<MemberSummary> Members, int Tolerance, 
         var voters = pairs.FindAll(pair => pair.Then is { Id: not null, Learner: not true });
         var changed = pairs.FindAll(pair => (pair.Then.Health == Healthy) != (pair.Now.Health == Healthy)
             || (pair.Then.Role == Leader) != (pair.Now.Role == Leader));
+
+        // A damaged or sick member can still vote. The cluster then has a quorum, but tolerates no failure.
+        var spare = voters.Count(pair => pair.Now.Health is Healthy or "Lagging") - Quorum.Size(voters.Count);
+        var hasQuorum = changed is [] && Invocation.Condition(cluster, ConditionTypes.QuorumLost)?.Reason is "QuorumHealthy" or "Corrupt";
         var failure = answers.Select(answer => answer.Failure).FirstOrDefault(failure => failure is not null);
         return new(
             rows,
-            voters.Count(pair => pair.Now.Health is Healthy or "Lagging") - Quorum.Size(voters.Count),
+            hasQuorum ? Math.Max(spare, 0) : spare,
             changed is [] ? null : string.Join("; ", changed.Select(pair => Describe(pair.Now))),
             failure is null || reports.Count > 0 ? failure : $"no member has confirmed the operator's last report: {failure}");
 

@@ -2,6 +2,7 @@
 
 using System.CommandLine;
 using k8s.Models;
+using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Access;
@@ -88,7 +89,8 @@ internal static class PromotionCommand
 
         var statesLoss =
             Invocation.Condition(cluster, ConditionTypes.Following) is { Status: false, Reason: not StandbyReport.PromotionBlocked };
-        call.Confirm(statesLoss ? Explain(cluster) : "Writes may be lost. The source must stay off. The revision is raised.");
+        var loss = statesLoss ? Explain(cluster) : "Writes may be lost. The source must stay off. The revision is raised.";
+        call.Confirm(loss + RevisionRaise.WarnOfRaisedSource(standby.Revision, standby.SourceRevision));
         if (await RequestAsync(call, cluster, PromotionAction.Force, standby.Revision, static current => !current.RejectsWrites()))
             call.Say($"{cluster.Name()} accepts writes. Restart applications that hold locks or leases, and take a backup.");
     }
@@ -169,5 +171,5 @@ internal static class PromotionCommand
         && Invocation.Condition(cluster, ConditionTypes.Stalled) is { Status: true };
 
     private static string Explain(RaftCluster cluster) =>
-        Invocation.Condition(cluster, ConditionTypes.Following)?.Message.Split(StandbyReport.Approval)[0] ?? "waiting for the operator";
+        Approval.Omit(Invocation.Condition(cluster, ConditionTypes.Following)?.Message ?? "waiting for the operator", cluster.Status);
 }

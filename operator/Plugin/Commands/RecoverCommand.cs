@@ -4,6 +4,7 @@ using System.CommandLine;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning;
+using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
 
 namespace Raft.Operator.Plugin.Commands;
@@ -42,7 +43,7 @@ internal static class RecoverCommand
 
         if (FindEmergency(cluster) is { } alternative)
             await Console.Error.WriteLineAsync($"warning: the volumes may have newer data. {Terminal.Clean(alternative)}");
-        call.Confirm(Explain(cluster).Split(" To approve,")[0]);
+        call.Confirm(Approval.Omit(Explain(cluster), cluster.Status));
         if (!await call.AnnotateAsync<RaftCluster>(name, Labels.ApproveRecovery, FindProposal(cluster)!))
             return;
 

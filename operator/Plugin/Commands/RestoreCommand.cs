@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Planning;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Plugin.Runtime;
 using k8s.Models;
 
@@ -19,9 +20,15 @@ internal static partial class RestoreCommand
     private static readonly Option<string> Image = new("--image") { Description = "The image and tag. Default: those of the original." };
     private static readonly Option<string> Name = new("--name") { Description = "The new RaftCluster. Default: CLUSTER-restored." };
 
+    private static readonly Option<long> Bump = new("--bump-revision")
+    {
+        Description = "Added to the revision, so that watchers reload. Double it if clients have used an earlier restore of these backups.",
+        DefaultValueFactory = static _ => BootstrapSpec.DefaultBumpRevision,
+    };
+
     public static Command Create() => new Command("restore", "Restore a cluster's data into a new one. The original does not change.")
     {
-        Flags.Cluster, To, Revision, Backup, ClusterId, Image, Name, Flags.Store, Flags.Yes,
+        Flags.Cluster, To, Revision, Backup, ClusterId, Image, Name, Bump, Flags.Store, Flags.Yes,
     }.Changing(RunAsync);
 
     private static async Task RunAsync(Invocation call)
@@ -29,6 +36,8 @@ internal static partial class RestoreCommand
         DateTime? time = call.Get(To) is { } text ? TimeArguments.ParseTime(text, DateTime.UtcNow) : null;
         if (time is not null && call.Get(Revision) is not null)
             throw new PluginException("give either --to or --revision");
+        if (call.Get(Bump) is < 0 or > BootstrapSpec.BumpRevisionMax)
+            throw new PluginException($"--bump-revision must be between 0 and {BootstrapSpec.BumpRevisionMax}");
 
         var backup = call.Get(Backup) is { } named ? await call.Api.GetAsync<RaftBackup>(named) : null;
         var source = await FindSourceAsync(call, call.Get(Flags.Cluster) ?? backup?.Spec.ClusterRef.Name);
@@ -41,6 +50,7 @@ internal static partial class RestoreCommand
             throw new PluginException($"RaftCluster {name} exists, and a restore never overwrites data; choose another --name");
 
         origin.Target = time is null && call.Get(Revision) is null ? null : new() { Time = time, Revision = call.Get(Revision) };
+        origin.BumpRevision = call.Get(Bump);
 
         // The copy must not take over the addresses of the original, and its members need certificates for their own names.
         var spec = source?.Spec ?? new();
@@ -62,9 +72,15 @@ internal static partial class RestoreCommand
         var restored = await call.WaitAsync<RaftCluster>(name, cluster =>
             Invocation.Condition(cluster, ConditionTypes.BootstrapFailed) is { Status: true } failure
                 ? throw new PluginException($"{failure.Message}; correct or delete RaftCluster {name}")
-                : Invocation.Condition(cluster, ConditionTypes.Available) is { Status: true } ? null : Invocation.Activity(cluster));
+            : Invocation.Condition(cluster, ConditionTypes.Available) is { Reason: StartObstacle.Replaced } block
+                ? throw new PluginException($"RaftCluster {name} has been created, but waits for your decision. {block.Message}")
+            : Invocation.Condition(cluster, ConditionTypes.Available) is { Status: true } ? null : Invocation.Activity(cluster));
         var state = time is null ? "" : $" with the state of {TimeText.Format(time)}";
         call.Say($"{name} is available at {name}-client:2379{state}. {restored.Status.Bootstrap?.Warning}");
+        var doubled = 2 * Math.Max(origin.BumpRevision, BootstrapSpec.DefaultBumpRevision);
+        call.Say(
+            "If clients have used an earlier restore of these backups, they may already have seen the revisions of this cluster. In that "
+            + $"case, restore again with twice the earlier bump, such as --bump-revision={doubled}.");
     }
 
     /// <summary>Returns null if the cluster no longer exists.</summary>

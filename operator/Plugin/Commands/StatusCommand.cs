@@ -97,7 +97,6 @@ internal static class StatusCommand
             Console.WriteLine($"Standby:           {Terminal.Clean(state)}");
         }
 
-
         Terminal.Table(["MEMBER", "ROLE", "HEALTH", "NODE", "VERSION", "LAG", "SIZE"], summary.Members.Select(member => new object?[]
         {
             member.Name, isParked ? null : member.Role, isParked ? "Parked" : member.Ailment ?? member.Health, member.Node, member.Version,
@@ -114,7 +113,21 @@ internal static class StatusCommand
             Terminal.Line($"\n{Terminal.Clean(reason)}: {Terminal.Clean(message)}\n{advice}", new Style(Color.Yellow));
         }
 
+        if (summary.Actions is { } actions)
+            Print(actions);
         if (summary.Notice is not null)
             Console.Error.WriteLine($"warning: {Terminal.Clean(summary.Notice)}");
+    }
+
+    /// <summary>The messages above have the descriptions.</summary>
+    private static void Print(IList<ClusterAction> actions)
+    {
+        Console.WriteLine("\nPossible actions:");
+        foreach (var action in actions)
+        {
+            var member = action.Member is null ? "" : $" {action.Member}";
+            var loss = action.CanLoseWrites ? " (can lose writes; read the message first)" : "";
+            Console.WriteLine(Terminal.Clean($"  {action.Kind}{member}{loss}: {action.Command ?? action.Description}"));
+        }
     }
 }

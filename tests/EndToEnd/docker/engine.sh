@@ -74,6 +74,8 @@ block_ipv6() {
 start_engine() {
   local deadline=$((SECONDS + ${ENGINE_TIMEOUT:-300}))
   mkdir -p "$DOCKER_CONFIG/cli-plugins"
+  # buildah refuses a DOCKER_CONFIG without this file.
+  [ -f "$DOCKER_CONFIG/config.json" ] || echo '{}' > "$DOCKER_CONFIG/config.json"
   ln -sf "$programs/usr/libexec/docker/cli-plugins/docker-buildx" "$DOCKER_CONFIG/cli-plugins/"
   [ -f "$saved_policy" ] || iptables --list-rules FORWARD | sed -n 's/^-P FORWARD //p' > "$saved_policy"
   # Docker preserves the rules in this chain and evaluates them first.

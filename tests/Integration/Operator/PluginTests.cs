@@ -21,12 +21,17 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
     [InlineData("stauts", "'stauts'")]
     [InlineData("status --context wrong", "no usable context")]
     [InlineData("restore --to 10:30", "is ambiguous")]
+    [InlineData("restore --bump-revision -1", "--bump-revision must be between 0 and")]
     [InlineData("plan --set spec.replica=5", "unknown field \"spec.replica\"")]
     [InlineData("put sample key --dry-run", "unknown flag --dry-run")]
     [InlineData("put sample key", "VALUE is missing")]
     [InlineData("rollback --prefix a --revision 1 --name My_Undo", "'My_Undo' is not a valid --name")]
     [InlineData("audit", "set spec.audit.level")]
     [InlineData("audit --revision 9-2", "not a valid --revision")]
+    [InlineData("raise-revision sample", "'--above' is required")]
+    [InlineData("raise-revision sample --above 1,000", "without separators")]
+    [InlineData("raise-revision sample --above other", "RaftCluster 'other' does not exist")]
+    [InlineData("raise-revision --above sample", "names the cluster itself")]
     [InlineData("recover --yes", "no loss of quorum")]
     public Task A_mistake_gives_one_message(string command, string expected) => AssertFailsAsync(server.Kubeconfig, command, expected);
 
@@ -77,6 +82,53 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
         await AssertFailsAsync(server.Kubeconfig, $"promote sample {flags}", expected);
     }
 
+    [Theory]
+    [InlineData("sample-0", """[{"kind": "RepairMember", "member": "sample-0"}]""", false)]
+    [InlineData("sample-0", """[{"kind": "ReplaceMember", "member": "sample-1"}]""", false)]
+    [InlineData("sample-0", """[{"kind": "ReplaceMember", "member": "sample-0"}]""", true)]
+    [InlineData("sample-0", "null", true)]
+    [InlineData("sample-1", """[{"kind": "RepairMember", "member": "sample-0"}]""", true)]
+    public async Task A_replacement_is_refused_only_for_an_unhealthy_member_that_the_list_omits(string pod, string actions, bool isAccepted)
+    {
+        await server.KubectlAsync(["create", "serviceaccount", "pods", "-n", _namespace]);
+        await server.KubectlAsync(
+        [
+            "run", pod, "-n", _namespace, "--image=none", "--labels=raft.io/cluster=sample",
+            """--overrides={"spec": {"serviceAccountName": "pods"} }""",
+        ]);
+        await PatchStatusAsync("raftcluster/sample", $$"""
+            {"actions": {{actions}}, "members": [{"name": "sample-0", "id": "1", "health": "Unhealthy"},
+             {"name": "sample-1", "id": "2", "health": "Healthy"}, {"name": "sample-2", "id": "3", "health": "Healthy"}]}
+            """);
+
+        var (code, _, errors) = await RunAsync(server.Kubeconfig, $"replace {pod} --yes --dry-run");
+
+        Assert.Equal((isAccepted, isAccepted), (code == 0, !errors.Contains("cannot be replaced now", StringComparison.Ordinal)));
+        Assert.Equal(pod == "sample-1", errors.Contains("waits until sample-0 is healthy", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_status_prints_each_action_with_its_risk_and_its_command()
+    {
+        await PatchStatusAsync(
+            "raftcluster/sample",
+            """{"actions": [{"kind": "ApproveRecovery", "member": "sample-2", "canLoseWrites": true, "command": "kubectl it"}]}""");
+
+        var (_, output, _) = await RunAsync(server.Kubeconfig, "status sample");
+
+        Assert.Matches(@"ApproveRecovery sample-2 \(can lose writes.*\): kubectl it", output);
+    }
+
+    [Theory]
+    [InlineData("""{"mirroring": true}""", "target of a mirror")]
+    [InlineData("""{"standby": {"phase": "Following"}}""", "is a standby")]
+    public async Task A_raise_refuses_a_cluster_that_copies_another(string status, string expected)
+    {
+        await PatchStatusAsync("raftcluster/sample", status);
+
+        await AssertFailsAsync(server.Kubeconfig, "raise-revision sample --above 5", expected);
+    }
+
     [Fact]
     public async Task A_missing_permission_gives_one_message()
     {
@@ -114,6 +166,19 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
         var (_, output, errors) = await RunAsync(server.Kubeconfig, $"restore {cluster} --to 2026-01-01T{time}:00Z --dry-run");
 
         Assert.Contains(expected, output + errors);
+    }
+
+    [Theory]
+    [InlineData("", "bumpRevision: 1000000000")]
+    [InlineData("--bump-revision 2000000000", "bumpRevision: 2000000000")]
+    [InlineData("--bump-revision 0", "bumpRevision: 0")]
+    public async Task A_restore_raises_the_revision_by_the_given_amount(string flags, string expected)
+    {
+        await AddStoreAsync("lost");
+
+        var (_, output, _) = await RunAsync(server.Kubeconfig, $"restore lost --dry-run {flags}");
+
+        Assert.Contains(expected, output);
     }
 
     [Fact]

@@ -10,6 +10,7 @@ using Raft.Operator.Effects.Observation;
 using Raft.Operator.Effects.Status;
 using Raft.Operator.Host.Tests.Kubernetes;
 using Raft.Operator.Planning;
+using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Host.Tests;
 
@@ -159,6 +160,20 @@ public sealed class RecoveryStepTests(ApiServer server) : IAsyncLifetime
     }
 
     /// <summary>Creates a bound PVC, and returns the step that would fence it.</summary>
+    [Fact]
+    public async Task Marks_the_PVC_of_a_replaced_cluster_unless_it_has_another_UID()
+    {
+        var claim = await CreateClaimAsync("data-old-0");
+        var record = new ReplacementRecord("db", DateTimeOffset.UnixEpoch, WasForced: true);
+        await server.KubectlAsync(["label", "pvc", claim.Claim, "-n", _namespace, "raft.io/cluster=old"]);
+
+        Assert.NotNull(await ExecuteAsync(new StandbyStep.MarkReplaced("test", claim.Claim, "other", record), planned: null));
+        await SucceedAsync(new StandbyStep.MarkReplaced("test", claim.Claim, claim.ClaimUid, record));
+
+        var marked = await server.Admin.CoreV1.ReadNamespacedPersistentVolumeClaimAsync(claim.Claim, _namespace);
+        Assert.Equal(record, VolumeView.From(marked, new("old", _namespace))!.ReplacedBy);
+    }
+
     private async Task<RecoveryStep.FenceVolume> CreateClaimAsync(
         string name, string policy = "Delete", string nodeLabel = "topology.kubernetes.io/zone")
     {

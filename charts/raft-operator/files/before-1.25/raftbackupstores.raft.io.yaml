@@ -244,6 +244,22 @@ spec:
                           format: int64
                           description: ID of the group that owns the files on the volumes.
                           minimum: 0
+                        seLinuxOptions:
+                          type: object
+                          properties:
+                            level:
+                              type: string
+                              description: SELinux level, such as s0:c123,c456.
+                            role:
+                              type: string
+                              description: SELinux role.
+                            type:
+                              type: string
+                              description: SELinux type.
+                            user:
+                              type: string
+                              description: SELinux user.
+                          description: SELinux label of the containers. Pods that share a volume need the same level.
                       description: User and group IDs. If unset, all IDs are 65532. On OpenShift, use an empty object.
                     imagePullSecrets:
                       type: array

@@ -30,6 +30,6 @@ internal static class ArchiverRule
             Secrets = AgentMounts.ClientSecrets(cluster),
         };
         var desired = AgentBuilder.Deployment(workload, view.Observed.Image, view.Archiver);
-        return view.Archiver?.Matches(desired) == true ? null : new BackupStep.ApplyArchiver(desired);
+        return view.Archiver?.IsCurrent(desired, view.Now) == true ? null : new BackupStep.ApplyArchiver(desired);
     }
 }

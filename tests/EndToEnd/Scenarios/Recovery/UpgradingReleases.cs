@@ -195,10 +195,12 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
             "get", "pods,statefulsets", "--selector=raft.io/cluster=moved", "-o=custom-columns=:metadata.uid,:metadata.generation");
     }
 
-    [Fact]
-    public async Task Upgrading_the_operator_after_a_promotion_restarts_and_blocks_neither_cluster()
+    [Theory]
+    [InlineData(Seventh)]
+    [InlineData(Eighth)]
+    public async Task Upgrading_the_operator_after_a_promotion_restarts_and_blocks_neither_cluster(string release)
     {
-        await Environment.Operator.InstallReleasedAsync(Seventh, isFirstRelease: false);
+        await Environment.Operator.InstallReleasedAsync(release, isFirstRelease: false);
         var standby = Track("standby");
         await Sample.CreateAsync(1);
         await Kubernetes.ApplyAsync($$"""

@@ -69,6 +69,21 @@ public sealed class AgentLimitsTests
         Assert.Equal("500m 512Mi", LimitsOf(world.All<V1Deployment>().Single().Spec.Template));
     }
 
+    [Theory]
+    [InlineData(4, true)]
+    [InlineData(5, false)]
+    public void A_Deployment_with_an_old_rejection_is_replaced_with_the_same_limits(int minutes, bool isCurrent)
+    {
+        var existing = Build(hasLimits: true);
+        Reject(existing, "the webhook has timed out");
+        existing.Status.Conditions[0].LastTransitionTime = TestResources.Start.UtcDateTime;
+
+        var desired = Plan(existing, rejection: null);
+
+        Assert.Equal(isCurrent, Observe(existing, rejection: null).IsCurrent(desired, TestResources.Start.AddMinutes(minutes)));
+        Assert.Equal("2 1Gi", LimitsOf(desired.Spec.Template));
+    }
+
     private static V1Deployment Build(bool hasLimits) =>
         AgentBuilder.Deployment(Standby with { NeedsLimits = hasLimits }, BackupWorld.Image, existing: null);
 

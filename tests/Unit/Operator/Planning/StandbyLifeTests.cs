@@ -153,6 +153,24 @@ public sealed class StandbyLifeTests
     }
 
     [Fact]
+    public void A_standby_whose_import_cannot_finish_is_parked_and_imports_after_waking()
+    {
+        var run = Create(Source);
+        run.Agent.Defect = AgentApi.AgentFailureReason.SourceUnusable;
+        run.Run(60);
+
+        run.ChangeSpec(spec => spec.Hibernated = true);
+        run.Run(30);
+
+        Assert.Equal((Phases.Hibernated, 0), (run.Cluster.Status.Phase, run.Kubernetes.Pods.Count));
+        Assert.Equal((null, null), (run.Agent.Job, run.Standby.Deployment));
+        run.Agent.Defect = null;
+        run.ChangeSpec(spec => spec.Hibernated = false);
+        run.Settle();
+        Assert.Equal(StandbyPhases.Following, run.Cluster.Status.Phase);
+    }
+
+    [Fact]
     public void The_agent_gets_the_settings_from_the_spec()
     {
         Dictionary<string, string> team = new() { ["team"] = "a" }, memory = new() { ["memory"] = "3Gi" };

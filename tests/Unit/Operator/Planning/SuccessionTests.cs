@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Text.RegularExpressions;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Observation;
@@ -67,7 +66,8 @@ public sealed class SuccessionTests
 
         Assert.Empty(run.Kubernetes.Pods);
         Assert.Matches(
-            "^RaftCluster other has been promoted.*drill.*only copy.*delete the PVCs", Read(run, ConditionTypes.Stalled)?.Message);
+            "^RaftCluster other has been promoted.*drill.*only copy.*delete this RaftCluster and its PVCs",
+            Read(run, ConditionTypes.Stalled)?.Message);
         Assert.Equal("Replaced", Assert.Single(Remedies.FindProblems(run.Cluster.Status).DistinctBy(problem => problem.Message)).Reason);
         Approve(run, ConditionTypes.Stalled);
         run.Settle();
@@ -78,12 +78,68 @@ public sealed class SuccessionTests
     public void The_cluster_ID_identifies_a_source_that_was_followed_at_another_address()
     {
         var run = Settle(bootstrap: null);
-        run.Promoted.Add(new("other", new("", run.Raft.Id!.Value, run.Kubernetes.Now)));
+        AddNeighbor(run, new("", run.Raft.Id!.Value, run.Kubernetes.Now));
 
         run.Reapply();
         run.Run(60);
 
         Assert.Equal((null, "Replaced"), (run.Kubernetes.StatefulSet, Read(run, ConditionTypes.Stalled)?.Reason));
+    }
+
+    [Fact]
+    public void A_cluster_with_other_data_gets_no_advice_to_delete_it()
+    {
+        var run = Settle(bootstrap: null);
+        AddNeighbor(run, new("store", new(7), run.Kubernetes.Now));
+
+        run.Reapply();
+        run.Run(60);
+
+        Assert.Matches("Keep the PVCs.*reuses the name, run: ", Read(run, ConditionTypes.Stalled)?.Message);
+        Assert.Equal(ActionKinds.ApproveStart, Assert.Single(run.Cluster.Status.Actions!).Kind);
+    }
+
+    [Fact]
+    public void An_approved_restore_onto_the_volumes_of_a_replaced_cluster_warns_against_starting_from_them()
+    {
+        var run = Settle(bootstrap: null);
+        Replace(run);
+        run.Reapply();
+        run.ChangeSpec(spec => spec.Bootstrap = new() { Backup = new() { Name = "backup" } });
+        run.Run(10);
+
+        Approve(run, ConditionTypes.Stalled);
+        run.Run(900);
+
+        var start = run.Cluster.Status.FindAction(ActionKinds.StartFromVolumes)!;
+        Assert.True(start.CanLoseWrites);
+        Assert.StartsWith("Only if no other cluster serves", start.Description);
+        Assert.Equal("ExistingData", Assert.Single(Remedies.FindProblems(run.Cluster.Status)).Reason);
+    }
+
+    [Fact]
+    public void A_replaced_cluster_that_another_tool_has_scaled_to_zero_is_not_reported_as_running()
+    {
+        var run = Settle(bootstrap: null);
+        Replace(run);
+
+        run.Kubernetes.StatefulSet!.Spec.Replicas = 0;
+        run.Run(60);
+
+        Assert.Equal((Phases.Degraded, 0), (run.Cluster.Status.Phase, run.Kubernetes.Pods.Count));
+    }
+
+    [Fact]
+    public void An_approval_for_a_time_in_the_future_is_neither_accepted_nor_copied()
+    {
+        var run = Settle(bootstrap: null);
+        Replace(run);
+
+        run.Cluster.SetAnnotation(Labels.ApproveStart, "2099-01-01T00:00:00Z");
+        run.Settle();
+
+        Assert.True(Read(run, ConditionTypes.SecondWriter)?.Status);
+        Assert.All(run.Kubernetes.Claims.Values, claim => Assert.Null(claim.ApprovedAt));
     }
 
     [Fact]
@@ -98,7 +154,7 @@ public sealed class SuccessionTests
         run.Settle();
 
         Assert.Equal((true, true), (Read(run, ConditionTypes.SecondWriter)?.Status, Read(run, ConditionTypes.Ready)?.Status));
-        run.Promoted.Clear();
+        run.Neighbors.Clear();
         run.Settle();
         Assert.False(Read(run, ConditionTypes.SecondWriter)?.Status);
     }
@@ -135,11 +191,11 @@ public sealed class SuccessionTests
     public void A_promoted_cluster_keeps_the_records_of_its_source()
     {
         var run = Create(Follow);
-        run.Promoted.Add(new("other", new("first", new(7), run.Kubernetes.Now, WasForced: true)));
+        AddNeighbor(run, new("first", new(7), run.Kubernetes.Now, WasForced: true));
         run.Settle();
         Assert.Empty(run.Kubernetes.Claims[0].Source!.ListReplaced());
 
-        run.Promoted.Clear();
+        run.Neighbors.Clear();
         Promote(run, PromotionAction.Begin);
 
         Assert.Equal(["first", "other"], run.Kubernetes.Claims[0].Source!.ListReplaced().Select(record => record.Name));
@@ -242,7 +298,16 @@ public sealed class SuccessionTests
     private static void Replace(OperatorSimulation run)
     {
         run.Tick();
-        run.Promoted.Add(new("other", SourceRecord.Parse($"{new SourceRecord("store", new(7), run.Kubernetes.Now, WasForced: true)}")!));
+        AddNeighbor(run, new("store", run.Raft.Id ?? new(7), run.Kubernetes.Now, WasForced: true));
+    }
+
+    private static void AddNeighbor(OperatorSimulation run, SourceRecord record)
+    {
+        var cluster = TestResources.Cluster();
+        cluster.Metadata.Name = "other";
+        var other = new OperatorSimulation(seed: 0, cluster);
+        other.Kubernetes.Claims[0] = new(0, "other", new("1Gi")) { Source = SourceRecord.Parse($"{record}") };
+        run.Neighbors.Add(other);
     }
 
     private static void Promote(OperatorSimulation run, PromotionAction action)
@@ -254,7 +319,8 @@ public sealed class SuccessionTests
 
     private static void Approve(OperatorSimulation run, string type)
     {
-        var command = Regex.Match(Read(run, type)!.Message, @"kubectl annotate .* (\S+)=(\S+)$");
-        run.Cluster.SetAnnotation(command.Groups[1].Value, command.Groups[2].Value);
+        var approval = run.Cluster.Status.FindAction(ActionKinds.ApproveStart)!;
+        Assert.EndsWith($"run: {approval.Command}", Read(run, type)!.Message);
+        CommandRunner.Run(run, approval.Command);
     }
 }

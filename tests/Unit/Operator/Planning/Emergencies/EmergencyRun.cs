@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Text.RegularExpressions;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Reporting;
@@ -14,8 +13,8 @@ namespace Raft.Operator.Planning.Tests.Emergencies;
 internal sealed record EmergencyOutcome(List<string> Reasons, bool HasStopped, bool MayLoseWrites);
 
 /// <summary>
-/// Gives each member a fault, and lets the operator work. Whenever it has stopped, a person reads <c>status</c>, and follows only its
-/// advice. A cluster that serves must keep serving, and must return with all writes that an intact copy holds.
+/// Gives each member a fault, and lets the operator work. Whenever it has stopped, a person takes any one of the listed actions, and that
+/// action must work. A cluster that serves must keep serving, and must return with all writes that an intact copy holds.
 /// </summary>
 internal sealed class EmergencyRun
 {
@@ -26,6 +25,9 @@ internal sealed class EmergencyRun
     private bool _isServing, _hasStopped, _mayLoseWrites;
     private int _silentSeconds;
 
+    /// <summary>The member whose replacement the person has last requested.</summary>
+    private MemberId? _requested;
+
     public EmergencyRun(int replicas, int seed)
     {
         _run = new(seed, TestResources.Cluster(replicas, configure: static spec =>
@@ -34,6 +36,12 @@ internal sealed class EmergencyRun
     }
 
     public OperatorSimulation Simulation => _run;
+
+    /// <summary>Whether the person takes the first of the listed actions, as the manual assumes, instead of a random one.</summary>
+    public bool TakesFirstAction { get; init; }
+
+    /// <summary>The problems as the plugin prints them. Tests replace this to confirm that they detect wrong advice.</summary>
+    public Func<RaftClusterStatus, IEnumerable<ProblemSummary>> FindProblems { get; set; } = Remedies.FindProblems;
 
     /// <summary>The volumes of the voters that have correct data, wherever their pods are.</summary>
     private IEnumerable<Disk> IntactDisks =>
@@ -56,6 +64,8 @@ internal sealed class EmergencyRun
             }
 
             _run.Settle();
+            AssertReplaced();
+            Assert.Null(_run.Cluster.Status.Actions);
             Assert.True(!hadIntactCopy || IntactDisks.Count() == _run.Cluster.Spec.Replicas, "wrong data has replaced an intact copy");
             Assert.True(_mayLoseWrites || _run.Raft.LostWrites.Count == 0, "writes were lost without a warning");
             return new(_reasons, _hasStopped, _mayLoseWrites);
@@ -69,7 +79,10 @@ internal sealed class EmergencyRun
         }
     }
 
-    /// <summary>The corruption check comes first, because the operator cannot act on corruption that no comparison has shown.</summary>
+    /// <summary>
+    /// The corruption check comes first, because the operator cannot act on corruption that no comparison has shown. Members that are
+    /// behind then miss some writes, so that the choice of a survivor matters.
+    /// </summary>
     private void Inject(IReadOnlyList<MemberFault> faults, int leader)
     {
         if (_run.Raft.Voters.FirstOrDefault(voter => voter.Ordinal == leader) is { } first)
@@ -77,12 +90,14 @@ internal sealed class EmergencyRun
         _run.Tick();
         _run.Plan();
         var hit = faults.Index().Select(one => (Fault: one.Item, Pod: _run.Kubernetes.Pods.GetValueOrDefault(one.Index)))
-            .Where(one => one.Pod is { Running: true, Claim.Disk.LastLogTerm: > 0 }).ToLookup(one => one.Fault.Name == MemberFault.Corrupt);
-        foreach (var isCorrupt in new[] { true, false })
+            .Where(one => one.Pod is { Running: true, Claim.Disk.LastLogTerm: > 0 }).ToLookup(one => one.Fault.Stage);
+        foreach (var stage in Enum.GetValues<FaultStage>())
         {
-            foreach (var (fault, pod) in hit[isCorrupt])
+            foreach (var (fault, pod) in hit[stage])
                 fault.Inject(_run, pod!);
             _run.Raft.CompareHashes();
+            if (stage == FaultStage.Lag && hit[stage].Any())
+                _run.Tick();
         }
 
         _run.Tick();
@@ -119,78 +134,96 @@ internal sealed class EmergencyRun
         Assert.False(_isServing && _silentSeconds > ElectionSeconds, "a cluster that was serving has stopped");
     }
 
-    /// <summary>Acts on the first problem for which the status names an action. Returns false if that leads to a new cluster.</summary>
+    /// <summary>Takes one of the listed actions. Returns false if it leads to a new cluster.</summary>
     private bool FollowAdvice()
     {
-        foreach (var problem in Remedies.FindProblems(_run.Cluster.Status).Where(problem => problem.Runbook is not null))
-        {
-            Assert.True(File.Exists(Repository.Find($"docs/runbooks/{problem.Runbook}.md")));
-            if (TryFollow(problem.Message!, problem.Reason) is not { } continues)
-                continue;
-            _run.Log($"a person has acted on {problem.Reason}");
-            _reasons.Add(problem.Reason);
-            _run.Tick(); // the members that have returned elect a leader
-            return continues;
-        }
+        AssertReplaced();
+        var actions = _run.Cluster.Status.Actions ?? [];
+        Assert.True(actions.Count > 0, "the operator has stopped, and the status lists no action");
+        AdviceCheck.Verify(_run.Cluster.Status, [.. FindProblems(_run.Cluster.Status)]);
 
-        Assert.Fail("the operator has stopped, and the status names nothing that helps");
-        return false;
+        var action = actions[TakesFirstAction ? 0 : _run.Random.Next(actions.Count)];
+        _run.Log($"a person takes {action.Kind} {action.Member}");
+        _reasons.Add(action.Reason!);
+
+        // This person always chooses the correct data, which has all writes.
+        _mayLoseWrites |= action.CanLoseWrites && action.Kind != ActionKinds.ChooseData;
+        var continues = Take(action);
+        _run.Tick(); // the members that have returned elect a leader
+        return continues;
     }
 
-    /// <summary>Returns null if the message has no action.</summary>
-    private bool? TryFollow(string message, string reason)
+    private bool Take(ClusterAction action)
     {
-        if (Regex.Matches(message, @"store-(\d)").Any(name => MemberFault.Repair(_run, int.Parse(name.Groups[1].Value, null))))
-            return true;
-        if (Regex.Match(message, @"no acknowledged write is lost: `kubectl raft replace -n space store-(\d)`") is { Success: true } replace)
-            return Request(int.Parse(replace.Groups[1].Value, null)) ? true : null;
-        if (Regex.IsMatch(message, "discards the data of the other members.*endpoint hashkv"))
-            return ChooseData();
-        if (Regex.Match(message, $@"will be lost.*kubectl annotate .* {Labels.ApproveRecovery}=(\S+)") is { Success: true } approval)
-            return Recover(approval.Groups[1].Value);
-        if (Regex.IsMatch(message, "Salvage.*can lose.*kubectl patch.*hibernated"))
-            return Salvage();
-        if (reason != "NoBackup")
-            return null;
-        Assert.DoesNotContain(_run.Kubernetes.Claims.Values, claim => claim.Disk.LastLogTerm > 0);
-        return false;
+        switch (action.Kind)
+        {
+            case ActionKinds.RepairMember:
+                Assert.Equal($"kubectl describe pod -n space {action.Member}", action.Command);
+                Assert.True(MemberFault.Repair(_run, _run.Names.PodOrdinal(action.Member!)!.Value), $"{action.Member} needs no repair");
+                return true;
+            case ActionKinds.ReplaceMember:
+                Replace(action);
+                return true;
+            case ActionKinds.ChooseData:
+                Assert.Matches(@"^kubectl raft ctl -n space store --member store-\d -- endpoint hashkv ", action.Command);
+                ChooseData();
+                return true;
+            case ActionKinds.ApproveRecovery:
+                Recover(action);
+                return true;
+            case ActionKinds.Salvage:
+                Salvage(action);
+                return false;
+            default:
+                Assert.Equal((ActionKinds.RestoreBackup, true), (action.Kind, action.CanLoseWrites));
+                Assert.DoesNotContain(IntactDisks, disk => disk.LastLogTerm > 0);
+                return false;
+        }
     }
 
-    private bool Request(int ordinal) =>
-        _run.Kubernetes.Pods[ordinal] is { ReplacementRequested: false } pod && (pod.ReplacementRequested = true);
+    private void Replace(ClusterAction action)
+    {
+        var member = _run.Raft.Voters.Single(voter => _run.Names.Pod(voter.Ordinal) == action.Member);
+        var disk = _run.Kubernetes.Claims[member.Ordinal].Disk;
+        var isHealthy = _run.Raft.IsRunning(member) && disk is { Ailment: Consensus.Ailment.None, Variant: 0 };
+        Assert.False(isHealthy && !_run.Raft.Corrupt.Contains(member.Id), $"the status advises replacing the healthy {action.Member}");
+        _requested = member.Id;
+        CommandRunner.Run(_run, action.Command);
+    }
+
+    private void AssertReplaced() =>
+        Assert.False(_run.Raft.Members.Exists(member => member.Id == _requested), "a listed replacement has not happened");
 
     /// <summary>The steps of the runbook RaftDataCorrupt.</summary>
-    private bool ChooseData()
+    private void ChooseData()
     {
         var candidates = _run.Raft.Voters.Where(_run.Raft.IsRunning).Select(voter => _run.Kubernetes.Claims[voter.Ordinal])
             .Where(claim => !MemberFault.IsDamaged(claim.Disk)).ToList();
         var correct = candidates.MinBy(claim => claim.Disk.Variant)!.Disk;
         _run.Raft.TransferLeadership(correct.Member!.Value);
         foreach (var wrong in candidates.Where(claim => claim.Disk.Variant != correct.Variant))
-            Request(wrong.Ordinal);
-        _run.Raft.Corrupt.Remove(Consensus.MemberId.None);
-        return true;
+            _run.Kubernetes.Pods[wrong.Ordinal].ReplacementRequested = true;
+        _run.Raft.Corrupt.Remove(MemberId.None);
     }
 
-    private bool Recover(string proposal)
+    private void Recover(ClusterAction approval)
     {
         var held = IntactDisks.SelectMany(disk => disk.Writes).ToHashSet();
-        _run.Approve(proposal);
+        CommandRunner.Run(_run, approval.Command);
         _run.RunUntil(() => _run.Cluster.GetAnnotation(Labels.ApproveRecovery) is null && _run.Raft.HasQuorum);
-        Assert.DoesNotContain(_run.Raft.LostWrites, held.Contains);
-        return _mayLoseWrites = true;
+        Assert.False(_run.Raft.LostWrites.Exists(held.Contains), "the recovery has lost writes that an intact member had");
     }
 
     /// <summary>The guide continues with the stopped volumes, so all of them must still exist.</summary>
-    private bool Salvage()
+    private void Salvage(ClusterAction salvage)
     {
         Assert.Empty(IntactDisks);
         var volumes = _run.Kubernetes.Claims.Values.Where(claim => claim.Disk.LastLogTerm > 0).ToList();
-        _run.ChangeSpec(spec => spec.Hibernated = true);
+        Assert.True(salvage.CanLoseWrites);
+        CommandRunner.Run(_run, salvage.Command);
         _run.RunUntil(() => _run.Kubernetes.Pods.Values.All(pod => pod.NodeLost));
-        Assert.Contains("Salvage", Remedies.FindProblems(_run.Plan().Status).First().Message);
+        Assert.Equal(ActionKinds.Salvage, _run.Plan().Status.Actions?[0].Kind);
         Assert.NotEmpty(volumes);
         Assert.All(volumes, claim => Assert.False(claim.Terminating));
-        return false;
     }
 }

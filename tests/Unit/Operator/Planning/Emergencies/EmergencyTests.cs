@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Collections.Concurrent;
 using Raft.Operator.Api;
+using static Raft.Operator.Planning.Tests.Simulated.Enumeration;
 
 namespace Raft.Operator.Planning.Tests.Emergencies;
 
@@ -51,6 +51,15 @@ public sealed class EmergencyTests
         RunRandomly(emergency);
     });
 
+    /// <summary>The only correct copy must neither be replaced nor left out of the comparison.</summary>
+    [Theory]
+    [InlineData("SlowDisk")]
+    [InlineData("StalledDisk")]
+    [InlineData("NodeDown")]
+    [InlineData("CannotStart")]
+    public void A_faulty_member_with_the_only_correct_data_has_a_way_out(string fault) => RunAll(Enumerable.Range(0, 12), (_, seed) =>
+        new EmergencyRun(replicas: 3, seed).Run([.. $"Corrupt Corrupt {fault}".Split(' ').Select(MemberFault.Named)], leader: seed % 3));
+
     /// <summary>Each row of the manual's table for three members.</summary>
     [Theory]
     [InlineData("one member is behind", "CatchingUp Healthy Healthy")]
@@ -71,7 +80,8 @@ public sealed class EmergencyTests
     [InlineData("all volumes are lost, without a backup", "VolumeLost VolumeLost VolumeLost")]
     public void The_manual_has_the_outcome_of_a_failure(string failure, string faults)
     {
-        var outcome = new EmergencyRun(replicas: 3, seed: 0).Run([.. faults.Split(' ').Select(MemberFault.Named)], leader: 2);
+        var emergency = new EmergencyRun(replicas: 3, seed: 0) { TakesFirstAction = true };
+        var outcome = emergency.Run([.. faults.Split(' ').Select(MemberFault.Named)], leader: 2);
 
         var lost = outcome.Reasons.Contains("NoBackup") ? "everything" : outcome.MayLoseWrites ? "possibly the latest writes" : "nothing";
         var actor = outcome.Reasons is [var reason, ..] ? $"you, on `{reason}`" : "the operator";
@@ -86,16 +96,5 @@ public sealed class EmergencyTests
         var random = emergency.Simulation.Random;
         var faults = Enumerable.Range(0, 5).Select(_ => MemberFault.All[random.Next(3) == 0 ? 0 : random.Next(MemberFault.All.Count)]);
         emergency.Run([.. faults], leader: random.Next(3));
-    }
-
-    private static void RunAll<T>(IEnumerable<T> cases, Action<T, int> run)
-    {
-        ConcurrentBag<string> failures = [];
-        Parallel.ForEach(cases.Index(), each =>
-        {
-            if (Record.Exception(() => run(each.Item, each.Index)) is { } error)
-                failures.Add($"seed {each.Index}: {error.Message}");
-        });
-        Assert.True(failures.IsEmpty, $"{failures.Count} cases have failed:\n{string.Join("\n\n", failures.Order().Take(3))}");
     }
 }

@@ -6,6 +6,14 @@ using Raft.Server;
 
 namespace Raft.Operator.Planning.Tests.Emergencies;
 
+/// <summary>The order in which the faults of one emergency happen.</summary>
+internal enum FaultStage
+{
+    Corruption,
+    Lag,
+    Failure,
+}
+
 /// <summary>A state into which a member can get.</summary>
 /// <param name="Kind">The simulation treats the faults of one kind alike.</param>
 internal sealed record MemberFault(string Name, string Kind, Action<OperatorSimulation, Pod> Inject)
@@ -36,6 +44,13 @@ internal sealed record MemberFault(string Name, string Kind, Action<OperatorSimu
             run.Kubernetes.Delete(pod);
         }),
     ];
+
+    public FaultStage Stage => Name switch
+    {
+        Corrupt => FaultStage.Corruption,
+        nameof(Ailment.CatchingUp) or nameof(Ailment.TooSlow) => FaultStage.Lag,
+        _ => FaultStage.Failure,
+    };
 
     public static MemberFault Named(string name) => All.Single(fault => fault.Name == name);
 

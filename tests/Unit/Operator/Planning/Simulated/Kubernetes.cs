@@ -70,8 +70,16 @@ internal sealed class Claim(int ordinal, string uid, ResourceQuantity size)
 
     public SourceRecord? Source { get; set; }
 
+    public ReplacementRecord? ReplacedBy { get; set; }
+
+    public DateTimeOffset? ApprovedAt { get; set; }
+
+    /// <summary>Set only where the age matters, because a volume that is as new as its pod has rules of its own.</summary>
+    public DateTimeOffset? CreatedAt { get; set; }
+
     public void Annotate(IDictionary<string, string?> annotations)
     {
+        ApprovedAt = annotations.TryGetValue(Labels.ApproveStart, out var time) ? SourceRecord.ParseTime(time) : ApprovedAt;
         Source = annotations.TryGetValue(Labels.Source, out var source) ? SourceRecord.Parse(source) : Source;
         Standby = annotations.TryGetValue(Labels.Standby, out var record) ? StandbyRecord.Parse(record) : Standby;
         GivenClass = annotations.TryGetValue(Labels.StorageClass, out var name) ? name : GivenClass;
@@ -136,9 +144,15 @@ internal sealed class Pod(int ordinal, string uid, V1PodTemplateSpec template, D
     public DateTimeOffset? NodeDownSince { get; set; }
 
     public bool ReplacementRequested { get; set; }
+    public string ClusterUid { get; set; } = TestResources.ClusterUid;
+
+    /// <summary>Whether Velero's init container waits for the files of the volume.</summary>
+    public bool IsRestoringFiles { get; set; }
+
     public int ExitCode => Claim?.Disk.ExitCode ?? 0;
     public bool Scheduled => Claim is not null;
-    public bool Running => Scheduled && CanStart && ExitCode == 0 && StartsInTicks <= 0 && DeletionTimestamp is null && !NodeLost;
+    public bool Running =>
+        Scheduled && CanStart && ExitCode == 0 && StartsInTicks <= 0 && DeletionTimestamp is null && !NodeLost && !IsRestoringFiles;
 }
 
 /// <summary>Simulates the StatefulSet controller, PVC protection and the kubelets.</summary>
@@ -277,7 +291,8 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         HasFailingImage = pod is { Scheduled: true, CanStart: false, StartsInTicks: <= 0 },
         ExitCode = pod.ExitCode == 0 ? null : pod.ExitCode,
         Restarts = pod.ExitCode == 0 ? 0 : (int)(Now - pod.ReadyChangedAt).TotalSeconds / 10,
-        ClusterUid = TestResources.ClusterUid,
+        ClusterUid = pod.ClusterUid,
+        IsRestoringFiles = pod.IsRestoringFiles,
     };
 
     public VolumeView View(Claim claim) => new()
@@ -294,6 +309,9 @@ internal sealed class Kubernetes(Random random, ClusterNames names)
         Joining = claim.Joining,
         Standby = claim.Standby,
         Source = claim.Source,
+        ReplacedBy = claim.ReplacedBy,
+        ApprovedAt = claim.ApprovedAt,
+        CreatedAt = claim.CreatedAt,
         Requested = claim.Size,
         Capacity = claim.CanBind ? claim.Size : null,
         StorageClass = claim.Class,

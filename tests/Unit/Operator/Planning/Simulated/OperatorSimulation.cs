@@ -58,8 +58,14 @@ internal sealed class OperatorSimulation
     public List<ClusterEvent> Events { get; } = [];
     public List<SecretView> Secrets { get; } = [];
 
-    /// <summary>The records on the PVCs of other clusters in the namespace.</summary>
-    public List<PromotedCluster> Promoted { get; } = [];
+    /// <summary>The other clusters in the namespace.</summary>
+    public List<OperatorSimulation> Neighbors { get; } = [];
+
+    /// <summary>Changes the status that the planner has derived. Tests use this to confirm that they detect wrong advice.</summary>
+    public Action<RaftClusterStatus>? Distort { get; set; }
+
+    /// <summary>Hides facts from the planner, for the same purpose.</summary>
+    public Func<ClusterObservation, ClusterObservation> Hide { get; set; } = static observation => observation;
 
     /// <summary>The result of the next verification of a canary.</summary>
     public CanaryVerdict Verdict { get; set; }
@@ -119,7 +125,7 @@ internal sealed class OperatorSimulation
     {
         var members = IsLost() || Raft.Id?.ToString() != Cluster.Status.ClusterId ? new MemberList.Unknown("timeout") : Raft.List();
         var pods = live ? _podCache.Current : _podCache.Read();
-        return new ClusterObservation
+        return Hide(new ClusterObservation
         {
             StatefulSet = Kubernetes.StatefulSet,
             Pods = pods,
@@ -127,7 +133,7 @@ internal sealed class OperatorSimulation
             Probes = pods.ToImmutableDictionary(pod => pod.Name, Probe),
             Members = members,
             Bootstrap = Agent.Observe() with { FollowAgent = Standby.Deployment, OldSource = Standby.OldSource },
-            Promoted = [.. Promoted],
+            Neighbors = [.. Neighbors.Select(other => new Neighbor(other.Names.Cluster, other._volumeCache.Current))],
             Freeze = Standby.Freeze,
             Outages = Kubernetes.Pods.Values.Where(pod => pod.NodeDownSince is not null)
                 .ToImmutableDictionary(pod => pod.Ordinal, pod => new OutageView("node", pod.NodeDownSince)),
@@ -142,7 +148,7 @@ internal sealed class OperatorSimulation
                     .Except(Kubernetes.Pods.Keys).Select(ordinal => KeyValuePair.Create(ordinal, "exceeded quota"))),
             Nodes = [.. Kubernetes.Scheduler.Nodes.Select(node => node.View())],
             FreshIdentity = new FreshIdentity(new ClusterId((ulong)Random.NextInt64(1, long.MaxValue)), NextMemberId()),
-        };
+        });
 
         MemberProbe Probe(PodView view) =>
             !IsLost() && view.Ip is not null && Kubernetes.Pods.TryGetValue(view.Ordinal, out var pod) && pod.Uid == view.Uid
@@ -219,6 +225,7 @@ internal sealed class OperatorSimulation
         derived.ClusterId = previous.ClusterId;
         derived.FirstMemberId = previous.FirstMemberId;
         derived.Bootstrapped = previous.Bootstrapped;
+        Distort?.Invoke(derived);
         foreach (var @event in EventReport.Compare(previous, derived))
         {
             Log($"event {@event}");
@@ -457,6 +464,15 @@ internal sealed class OperatorSimulation
             (claim.ClusterUid, claim.WasRetained) = ("earlier", true);
         (Cluster.Status, Cluster.Metadata.Annotations) = (new(), null);
         ChangeSpec(static _ => { });
+    }
+
+    /// <summary>Empties all volumes. The PVCs keep their records.</summary>
+    public void WipeVolumes()
+    {
+        foreach (var disk in Kubernetes.Claims.Values.Select(claim => claim.Disk))
+            (disk.Cluster, disk.Member, disk.Writes, disk.LastLogTerm, disk.Applied) = (null, null, [], 0, 0);
+        Raft.Forget();
+        Standby.Forget();
     }
 
     /// <summary>Discards the state that the operator has only in memory.</summary>

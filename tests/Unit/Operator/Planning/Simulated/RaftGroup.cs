@@ -170,6 +170,13 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
         Members.Add(new GroupMember(member, pod.Ordinal) { IsLearner = false });
     }
 
+    /// <summary>Ends the cluster, whose data no longer exists.</summary>
+    public void Forget()
+    {
+        (Id, LeaderId, Acknowledged) = (null, null, []);
+        Members.Clear();
+    }
+
     public void TransferLeadership(MemberId target)
     {
         if (HasQuorum && Voters.FirstOrDefault(member => member.Id == target && IsRunning(member)) is { } voter)

@@ -59,12 +59,14 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
         var ordinal = simulation.Names.PodOrdinal(step.Name)!.Value;
         if (simulation.Kubernetes.Pods.GetValueOrDefault(ordinal)?.Uid != step.Uid)
             return null;
+        if (simulation.Kubernetes.Pods[ordinal].IsRestoringFiles)
+            return "deletes a pod that waits for its files";
         if (simulation.Raft.Voters.Any(voter => voter.Ordinal == ordinal && IsHeldByPod(voter))
             && _runningVoters.Count(other => other != ordinal) < _quorumSize)
             return "deletes data that the quorum needs";
 
-        // As the manual says, members with expired certificates restart all at once.
-        if (simulation.Cluster.Status.Secrets?.ReplacesExpired == true)
+        // As the manual says, members with expired certificates restart all at once, and so do the pods of a restored namespace.
+        if (simulation.Cluster.Status.Secrets?.ReplacesExpired == true || simulation.Kubernetes.Pods[ordinal].ClusterUid == "earlier")
             return null;
         if (!_runningVoters.Contains(ordinal))
             return null;
@@ -87,7 +89,8 @@ internal sealed class SafetyRules(OperatorSimulation simulation)
             return null;
         if (_hasLearner)
             return "removes a voter during the addition of a learner";
-        if (_intactVoters.Contains(voter.Id) && voter.Ordinal < simulation.Cluster.Spec.Replicas)
+        var isRequested = simulation.Kubernetes.Pods.GetValueOrDefault(voter.Ordinal)?.ReplacementRequested == true;
+        if (_intactVoters.Contains(voter.Id) && voter.Ordinal < simulation.Cluster.Spec.Replicas && !isRequested)
         {
             var (claim, desired) = (simulation.Kubernetes.Claims[voter.Ordinal], simulation.Desired.Claims);
             if (!claim.Terminating && claim.GivenClass == desired.Class && claim.GivenBytes <= desired.Bytes)

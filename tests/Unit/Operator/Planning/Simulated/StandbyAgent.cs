@@ -16,13 +16,16 @@ internal sealed class StandbyAgent(OperatorSimulation run)
     private bool _isRequested;
     private bool _wasForced;
     private DateTimeOffset? _promotedAt;
+    private DateTimeOffset _currentAt;
 
     /// <summary>Whether the current agent has checked the frozen source while that was running.</summary>
     private bool _hasWatched;
 
     public AgentDeploymentView? Deployment { get; private set; }
 
-    public FreezeRecord? Freeze { get; private set; }
+    public FreezeRecord? Freeze { get; set; }
+
+    public ClusterId SourceId { get; set; } = new(0x50);
 
     /// <summary>The source rejects the certificate of a stalled agent.</summary>
     public AgentApi.AgentStatus? OldSource => _wasForced && IsSourceRunning && Deployment is not null
@@ -61,7 +64,8 @@ internal sealed class StandbyAgent(OperatorSimulation run)
     {
         HasAgent = Deployment is not null,
         Source = _phase == Frozen && _promotedAt is null ? null
-            : new("", new(0x50), _phase == Promoted ? _promotedAt ??= run.Kubernetes.Now : _promotedAt, _wasForced),
+            : new("", SourceId, _phase == Promoted ? _promotedAt ??= run.Kubernetes.Now : _promotedAt, _wasForced),
+        CurrentAt = _currentAt,
         IsUnwatched = IsEtcdDrained && !IsSourceRunning && !_hasWatched,
         Problem = IsStalled ? "the login was rejected" : _phase == Confirmed && IsSourceEtcd && IsSourceRunning ? "etcd responds" : null,
     };
@@ -69,11 +73,14 @@ internal sealed class StandbyAgent(OperatorSimulation run)
     public void Import()
     {
         Assert.True(_phase is null, "a cluster imports for a second time");
-        _phase = Following;
+        (_phase, _currentAt) = (Following, run.Kubernetes.Now);
     }
 
     /// <summary>Makes the cluster a frozen source, or releases it.</summary>
-    public void SetFrozen(bool isFrozen) => _phase = isFrozen ? Frozen : null;
+    public void SetFrozen(bool isFrozen) => _phase = isFrozen ? Frozen : _promotedAt is null ? null : Promoted;
+
+    /// <summary>Ends the replicated state, whose volumes have been emptied.</summary>
+    public void Forget() => (_phase, _attempt, _wasForced, _promotedAt, IsSourceFrozen) = (null, 0, false, null, false);
 
     /// <summary>Sets the annotation as the plugin does, from the status that the operator has last written.</summary>
     public void Request(PromotionAction action)
@@ -102,8 +109,13 @@ internal sealed class StandbyAgent(OperatorSimulation run)
             case StandbyStep.RequestPromotion request when run.Raft.HasQuorum:
                 Apply(request.Request);
                 break;
-            case StandbyStep.RecordFreeze:
-                Freeze ??= new(run.Kubernetes.NextUid(), run.Kubernetes.Now);
+            case StandbyStep.RecordFreeze freeze:
+                Freeze ??= new(run.Kubernetes.NextUid(), run.Kubernetes.Now, freeze.Record.GetLabel(Labels.ClusterUid));
+                break;
+            case StandbyStep.MarkReplaced mark:
+                var (neighbor, ordinal) = run.Neighbors.Select(other => (other, other.Names.ClaimOrdinal(mark.Claim)))
+                    .Single(each => each.Item2 is not null);
+                neighbor.Kubernetes.Claims[ordinal!.Value].ReplacedBy = ReplacementRecord.Parse($"{mark.Record}");
                 break;
             case StandbyStep.ForgetFreeze forget when forget.Uid == Freeze?.Uid:
                 Freeze = null;
@@ -118,12 +130,16 @@ internal sealed class StandbyAgent(OperatorSimulation run)
     public void Restart() => _hasWatched = false;
 
     /// <summary>Kubernetes deletes the Deployment of a deleted RaftCluster.</summary>
-    public void DeleteWithOwner() => (Deployment, _hasWatched) = (null, false);
+    public void DeleteWithOwner()
+    {
+        (Deployment, _hasWatched) = (null, false);
+        Freeze = Freeze is null ? null : Freeze with { ClusterUid = "earlier" };
+    }
 
     public void Tick()
     {
         Assert.True(_phase != Promoted || _wasForced || IsSourceFrozen, "both clusters accept writes after a planned promotion");
-        if (Deployment is null || run.Raft.LeaderId is null)
+        if (Deployment is null || run.Raft.LeaderId is null || _phase == Frozen)
             return;
         if (!IsSourceRunning)
         {
@@ -131,7 +147,8 @@ internal sealed class StandbyAgent(OperatorSimulation run)
             return;
         }
 
-        _hasWatched = IsSourceFrozen = _phase is Freezing or Drained or Confirmed or Promoted;
+        _currentAt = run.Kubernetes.Now;
+        _hasWatched = IsSourceFrozen = _phase is Freezing or Drained or Confirmed || (_phase == Promoted && !_wasForced);
         _phase = _phase switch
         {
             Requested => IsStalled ? Following : Freezing,
@@ -145,7 +162,11 @@ internal sealed class StandbyAgent(OperatorSimulation run)
     private void Apply(PromotionRequest request)
     {
         Assert.True(_isRequested || request.Action == PromotionAction.Cancel, "the operator promotes without a request");
-        if (request.Action == PromotionAction.Force)
+        if (request.Action == PromotionAction.Force && _phase == Frozen)
+        {
+            SetFrozen(false);
+        }
+        else if (request.Action == PromotionAction.Force)
         {
             Assert.False(View!.Status.SourceResponds, "a forced promotion is requested while the source is running");
             (_phase, _wasForced) = (Promoted, true);

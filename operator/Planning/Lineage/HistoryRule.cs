@@ -4,7 +4,7 @@ using k8s;
 using k8s.Models;
 using Raft.Operator.Planning.Agents;
 
-namespace Raft.Operator.Planning.Rules;
+namespace Raft.Operator.Planning.Lineage;
 
 /// <summary>
 /// Copies to an annotation what a restored namespace cannot learn from its volumes, because tools such as Velero drop the status: the
