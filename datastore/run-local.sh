@@ -131,7 +131,7 @@ Three members are ready. In another terminal:
 
 Or, if you have etcdctl:
 
-  export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=$(client_urls)${TLS:+ ETCDCTL_CACERT=$certificates/ca.crt}
+  export ETCDCTL_ENDPOINTS=$(client_urls)${TLS:+ ETCDCTL_CACERT=$certificates/ca.crt}
   etcdctl endpoint status -w table
 
 Health: $(metrics_url a)/readyz   Metrics: $(metrics_url a)/metrics   Logs: $data/*.log
