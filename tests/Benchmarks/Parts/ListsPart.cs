@@ -54,8 +54,8 @@ internal sealed class ListsPart(BenchmarkPlan plan, string apiServer, Cancellati
             largest pages, with which it is compared. etcd has this call from 3.7 on.
             """;
 
-        // Even without compression, a lookup for each value costs more than etcd's copy from mapped memory. So etcd is no target for the
-        // CPU time, or for the largest pages, in which it does not count the remaining keys repeatedly.
+        // Even without compression, a lookup for each value costs more than etcd's copy from mapped memory. The CPU time therefore has
+        // no target relative to etcd. Neither do the largest pages, for which etcd does not count the remaining keys repeatedly.
         var targets = new[] { Title(PageKeys, Time), KeysTitle }
             .Select(title => TargetRow.AtMost(1, title, _results.RatioTo(ServerKind.Etcd, title)))
             .Append(TargetRow.AtMost(StreamToRangeMax, StreamToRangeTitle, _results.Of(ServerKind.Raft, StreamToRangeTitle)));
