@@ -24,6 +24,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     private const string Sixth = "4b47d555";
     private const string Seventh = "8a455e0d";
     private const string Eighth = "ca9c3444";
+    private const string Ninth = "d1d51d7a";
 
     private string Current => Environment.FirstTag;
 
@@ -91,6 +92,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [InlineData(Sixth, 8)]
     [InlineData(Seventh, 9)]
     [InlineData(Eighth, 9)]
+    [InlineData(Ninth, 9)]
     public async Task Upgrades_a_release_and_rolls_back_to_it(string release, int version)
     {
         await Environment.Operator.InstallReleasedAsync(release, isFirstRelease: false);
@@ -121,6 +123,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [InlineData(Sixth)]
     [InlineData(Seventh)]
     [InlineData(Eighth)]
+    [InlineData(Ninth)]
     public async Task Upgrading_the_operator_restarts_no_pod_and_never_empties_the_Service(string release)
     {
         await VolumeMoves.CreateOtherClassAsync(Environment);
@@ -198,6 +201,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [Theory]
     [InlineData(Seventh)]
     [InlineData(Eighth)]
+    [InlineData(Ninth)]
     public async Task Upgrading_the_operator_after_a_promotion_restarts_and_blocks_neither_cluster(string release)
     {
         await Environment.Operator.InstallReleasedAsync(release, isFirstRelease: false);

@@ -27,6 +27,7 @@ public sealed class MixedVersionTests
     [InlineData(Release.Sixth)]
     [InlineData(Release.Seventh)]
     [InlineData(Release.Eighth)]
+    [InlineData(Release.Ninth)]
     public async Task Each_release_has_a_fixture(string commit)
     {
         var release = new Release(commit);
@@ -94,6 +95,7 @@ public sealed class MixedVersionTests
     [Theory]
     [InlineData(Release.Seventh)]
     [InlineData(Release.Eighth)]
+    [InlineData(Release.Ninth)]
     public async Task A_release_with_the_latest_cluster_version_can_return_without_a_hold(string release)
     {
         var old = new Release(release).Server.With("--log-retention=0");
@@ -141,6 +143,7 @@ public sealed class MixedVersionTests
     [InlineData(Release.Sixth, false)]
     [InlineData(Release.Seventh, false)]
     [InlineData(Release.Eighth, false)]
+    [InlineData(Release.Ninth, false)]
     public async Task Old_and_new_members_keep_the_same_data_while_users_change_under_writes(string release, bool rejectsWrites)
     {
         await using var cluster = await LocalCluster.StartAsync(new Release(release).Server, size: 3);

@@ -39,6 +39,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Seventh, "killed")]
     [InlineData(Release.Eighth, "stopped")]
     [InlineData(Release.Eighth, "killed")]
+    [InlineData(Release.Ninth, "stopped")]
+    [InlineData(Release.Ninth, "killed")]
     public async Task Opens_a_data_directory(string release, string directory)
     {
         UseDirectory(release, directory);
@@ -59,6 +61,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Seventh, "frozen")]
     [InlineData(Release.Eighth, "standby")]
     [InlineData(Release.Eighth, "frozen")]
+    [InlineData(Release.Ninth, "standby")]
+    [InlineData(Release.Ninth, "frozen")]
     public async Task A_standby_and_a_frozen_source_reject_writes_until_they_are_forced_to_serve(string release, string directory)
     {
         UseDirectory(release, directory);
@@ -132,6 +136,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Sixth)]
     [InlineData(Release.Seventh)]
     [InlineData(Release.Eighth)]
+    [InlineData(Release.Ninth)]
     public async Task Restores_a_snapshot(string release)
     {
         new Release(release).ExtractFixture(_cluster.Folder);
@@ -160,6 +165,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Seventh, "encrypted")]
     [InlineData(Release.Eighth, "plain")]
     [InlineData(Release.Eighth, "encrypted")]
+    [InlineData(Release.Ninth, "plain")]
+    [InlineData(Release.Ninth, "encrypted")]
     public async Task Verifies_and_restores_a_backup_with_its_archived_log(string release, string name)
     {
         new Release(release).ExtractFixture(_cluster.Folder);

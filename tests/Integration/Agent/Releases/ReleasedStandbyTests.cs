@@ -16,6 +16,8 @@ public sealed class ReleasedStandbyTests
     [InlineData(Release.Seventh, true)]
     [InlineData(Release.Eighth, false)]
     [InlineData(Release.Eighth, true)]
+    [InlineData(Release.Ninth, false)]
+    [InlineData(Release.Ninth, true)]
     public async Task A_released_standby_continues_with_this_agent_and_is_promoted(string commit, bool upgradesMembers)
     {
         var release = new Release(commit);
