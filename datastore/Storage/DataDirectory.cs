@@ -53,12 +53,6 @@ public sealed class DataDirectory : IDisposable
 
     private const UnixFileMode Others = (UnixFileMode)0b000_111_111;
 
-    /// <summary>
-    /// The remains of a member, and etcd's data. A member must neither start empty over them, nor delete them. All other entries belong to
-    /// the administrator.
-    /// </summary>
-    private static readonly HashSet<string> Remains = [LogName, StoreName, StagingName, ForcedName, PeersFile.Name, "member"];
-
     private readonly SafeFileHandle _lock;
     private readonly RealDisk _root;
 
@@ -297,7 +291,7 @@ public sealed class DataDirectory : IDisposable
             return;
         }
 
-        if (!names.Contains(InitializingName) && names.Where(Remains.Contains).Order().FirstOrDefault() is { } first)
+        if (!names.Contains(InitializingName) && Remains.Find(Path, names) is { } first)
         {
             // One of these names may be a coincidence, but together they are a member's.
             throw new DataDirectoryException(

@@ -15,7 +15,7 @@ public sealed class DataDirectoryFiles(DataDirectory directory, WriteAheadLog lo
     /// <summary>Creates the log's folder again if only that is gone. Otherwise, the member would stop at its next segment.</summary>
     public void KeepLogWritable()
     {
-        if (Directory.Exists(directory.Path))
+        if (DataDirectory.IsInitialized(directory.Path))
         {
             Directory.CreateDirectory(Path.Combine(directory.Path, DataDirectory.LogName));
         }

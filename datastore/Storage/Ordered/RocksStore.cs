@@ -21,7 +21,7 @@ namespace Raft.Storage.Ordered;
 public sealed class RocksStore : IStateStore, ISnapshotReceiver
 {
     private const string CurrentName = "CURRENT";
-    private const string GenerationPrefix = "generation-";
+    internal const string GenerationPrefix = "generation-";
 
     // Files count as small if the store has more than a few, with less than this size on average.
     private const int FewFiles = 256;

@@ -10,7 +10,7 @@ namespace Raft.Storage.Ordered;
 /// </summary>
 public sealed class StoreDamage
 {
-    private const string MarkerName = "DAMAGED";
+    internal const string MarkerName = "DAMAGED";
 
     private readonly TaskCompletionSource<string> _found = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly string _marker;
