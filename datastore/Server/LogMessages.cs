@@ -232,15 +232,16 @@ internal static partial class LogMessages
 
     [LoggerMessage(
         110, LogLevel.Warning,
-        "This member has not caught up since its start, because {Cause}; serving serializable reads and snapshots of revision {Revision}, "
-        + "which can lack the latest writes")]
-    public static partial void ServingOldState(this ILogger logger, string cause, long revision);
+        "This member has not caught up since its start, because its store is damaged or its volume is full; serving serializable reads "
+        + "and snapshots of revision {Revision}, which can lack the latest writes")]
+    public static partial void ServingOldState(this ILogger logger, long revision);
 
     [LoggerMessage(
         111, LogLevel.Warning,
-        "This member has not caught up since its start, because {Cause}; refusing clients, because entries that it cannot apply may "
-        + "change users, roles or authentication. If the cluster cannot recover, stop the member and use `raft-server snapshot salvage`")]
-    public static partial void CannotCheckPermissions(this ILogger logger, string cause);
+        "This member has not caught up since its start, because its store is damaged or its volume is full; refusing clients, because "
+        + "entries that it has not applied may change users, roles or authentication. If the cluster cannot recover, stop the member "
+        + "and use `raft-server snapshot salvage`")]
+    public static partial void CannotCheckPermissions(this ILogger logger);
 
     [LoggerMessage(
         112, LogLevel.Warning,

@@ -73,6 +73,7 @@ internal sealed class RequestPipeline
         {
             var requests = Get<RequestBudget>();
             pipeline.Use(next => context => requests.AdmitAsync(context, next, metrics));
+            pipeline.Use(Get<StartGate>().AdmitAsync);
         }
 
         if (method is not null && Get<KvService>().FindFastPath(method) is { } fastPath)

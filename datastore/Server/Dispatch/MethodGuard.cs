@@ -109,10 +109,7 @@ internal sealed class MethodGuard(
     /// <summary>A member counts as sick while it is far behind, and just afterwards. Its calls must not get "no leader" for that.</summary>
     private async ValueTask CheckWhileStartingAsync(RunningMember member, Call call, HttpContext context)
     {
-        if (context.RequiresLeader() && member.Health.LacksLeader)
-            throw RpcErrors.Create(NodeError.NoLeader);
-
-        await start.PassAsync(member, call);
+        await start.PassAsync(member, context);
         CheckState(member, call, context);
         if (context.RequiresLeader() && !member.Start.HasCaughtUp)
             throw RpcErrors.Create(NodeError.NoLeader);

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
-using Raft.KeyValue.Requests;
 using Raft.Node;
-using Raft.Protocol.Etcd;
 using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
@@ -13,14 +11,30 @@ namespace Raft.Server.Dispatch;
 
 /// <summary>
 /// Holds calls back until the member has caught up after its start, so that no client gets data or permissions from before that start. A
-/// member that cannot catch up admits what its recovery needs.
+/// member that is stuck admits what its repair needs.
 /// </summary>
 internal sealed class StartGate(MemberHost host, ServerOptions options, TimeProvider time)
 {
-    /// <summary>Waits until the member may serve a call whose method has <see cref="MethodPolicy.AwaitsStart"/>.</summary>
+    /// <summary>
+    /// Middleware that lets a call wait before its request is decoded. The limit on memory counts only the encoded request, which can be a
+    /// hundred times smaller.
+    /// </summary>
+    public Task AdmitAsync(HttpContext context, RequestDelegate next) =>
+        host.Running is { Start.HasCaughtUp: false } ? AdmitWhileStartingAsync(context, next) : next(context);
+
+    /// <summary>Waits until the running member, if any, may serve the call.</summary>
     /// <exception cref="RpcException">The call was refused, and has had no effect.</exception>
-    public async ValueTask PassAsync(RunningMember member, Call call)
+    public ValueTask PassAsync(HttpContext context) =>
+        host.Running is { Start.HasCaughtUp: false } member && Call.Of(context).Policy.AwaitsStart ? PassAsync(member, context) : default;
+
+    /// <summary>Waits until a starting member may serve a call whose method has <see cref="MethodPolicy.AwaitsStart"/>.</summary>
+    /// <exception cref="RpcException">The call was refused, and has had no effect.</exception>
+    public async ValueTask PassAsync(RunningMember member, HttpContext context)
     {
+        var call = Call.Of(context);
+        if (context.RequiresLeader() && member.Health.LacksLeader)
+            throw RpcErrors.Create(NodeError.NoLeader);
+
         var stopping = host.Stopping;
         using var timeout = new CancellationTokenSource(MemberConfiguration.GetRequestTimeout(options), time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping);
@@ -38,37 +52,45 @@ internal sealed class StartGate(MemberHost host, ServerOptions options, TimeProv
         }
     }
 
-    private static async ValueTask<StartState> WaitUntilAdmittedAsync(RunningMember member, Call call, CancellationToken cancellation)
+    private async Task AdmitWhileStartingAsync(HttpContext context, RequestDelegate next)
+    {
+        try
+        {
+            await PassAsync(context);
+        }
+        catch (RpcException refusal)
+        {
+            EarlyRejection.Respond(context, refusal.Status);
+            return;
+        }
+
+        await next(context);
+    }
+
+    private static async ValueTask<StartPhase> WaitUntilAdmittedAsync(RunningMember member, Call call, CancellationToken cancellation)
     {
         while (true)
         {
-            var state = member.Start.State;
-            if (state.MayHaveOutdatedAccess)
+            var phase = member.Start.Phase;
+            if (Admits(phase, call.Policy))
+                return phase;
+            if (phase is StartPhase.StuckAlone or StartPhase.StuckWithOutdatedAccess)
                 throw RpcErrors.CannotCheckPermissions(call.Policy);
-            if (Admits(state.Phase, call))
-                return state;
 
             // This member will never catch up, so the client should turn to another one at once.
             if (member.Node.Status.IsHalted)
                 throw RpcErrors.Create(NodeError.Damaged);
-            await member.Start.WaitForChangeAsync(state, cancellation);
+            await member.Start.WaitForChangeAsync(phase, cancellation);
         }
     }
 
-    private static bool Admits(StartPhase phase, Call call) => phase switch
+    private static bool Admits(StartPhase phase, MethodPolicy method) => phase switch
     {
         StartPhase.CaughtUp => true,
-        StartPhase.Survivor => IsForSurvivor(call),
 
-        // Repairs need many methods, such as compactions and membership changes. A watch or a lock would outlast the repair.
-        StartPhase.Stuck => IsForSurvivor(call) || !call.Policy.Has(MethodTraits.Lasting),
+        // Repairs need many methods, such as compactions, snapshots and membership changes. A watch or a lock would outlast the repair.
+        StartPhase.Stuck => method.Kind == MethodKind.Administration || !method.Has(MethodTraits.Lasting),
+        StartPhase.StuckAlone => method.Has(MethodTraits.FreesSpace),
         _ => false,
-    };
-
-    private static bool IsForSurvivor(Call call) => call.Policy.Has(MethodTraits.OnSurvivor) && call.Request switch
-    {
-        RangeRequest range => range.Serializable,
-        TxnRequest txn => RequestShape.IsSerializable(txn),
-        _ => true,
     };
 }

@@ -135,6 +135,7 @@ internal static class GatewayEndpoints
         // As in etcd, the rest of the body is ignored, and an empty body is an empty request.
         var json = await values.FirstOrDefaultAsync() ?? new(new("{}"u8.ToArray()), target.Method.InputType);
         target = target.For(json.Text);
+        await context.RequestServices.GetRequiredService<StartGate>().PassAsync(context); // while the request is still encoded
         await using var call = target.CreateCall(context);
         await call.SendAsync(json.ToMessage(target.Method.InputType));
         call.EndSending();

@@ -162,7 +162,7 @@ internal sealed class Readiness(MemberHost host)
             return mustRun ? NotRunning : null;
         }
 
-        if (mustRun && member.Start.State is { Phase: StartPhase.CatchingUp } or { MayHaveOutdatedAccess: true })
+        if (mustRun && member.Start.Phase is not (StartPhase.CaughtUp or StartPhase.Stuck))
         {
             return CatchingUp;
         }

@@ -15,12 +15,12 @@ internal sealed class StartProgress(Node.Node node, Func<bool> isFull, ServerOpt
 {
     private const int ElectionTimeoutsMin = 3;
 
-    /// <summary>An ordinary start of a whole cluster ends sooner, even with slow name servers.</summary>
-    private static readonly TimeSpan SurvivorDelayMin = TimeSpan.FromSeconds(15);
+    /// <summary>A volume that is full only for a moment, for example during a merge of files, has room again sooner.</summary>
+    private static readonly TimeSpan StuckDelayMin = TimeSpan.FromSeconds(15);
 
-    private readonly TimeSpan _survivorDelay = new[] { SurvivorDelayMin, ElectionTimeoutsMin * options.ElectionTimeout }.Max();
+    private readonly TimeSpan _stuckDelay = new[] { StuckDelayMin, ElectionTimeoutsMin * options.ElectionTimeout }.Max();
     private readonly AccessChangeScan _accessChanges = new(node);
-    private volatile Published _published = new(new(StartPhase.CatchingUp));
+    private volatile Published _published = new(StartPhase.CatchingUp);
 
     /// <summary>The applied index at the previous check.</summary>
     private LogIndex _applied;
@@ -31,18 +31,20 @@ internal sealed class StartProgress(Node.Node node, Func<bool> isFull, ServerOpt
     /// <summary>Whether the log has once had all entries that a leader had committed.</summary>
     private bool _hasReceivedMissedEntries;
 
-    public StartState State => _published.State;
+    public StartPhase Phase => _published.Phase;
 
-    public bool HasCaughtUp => State.Phase == StartPhase.CaughtUp;
+    public bool IsCatchingUp => Phase == StartPhase.CatchingUp;
 
-    /// <summary>Completes when the state differs from the given one.</summary>
-    public Task WaitForChangeAsync(StartState known, CancellationToken cancellation)
+    public bool HasCaughtUp => Phase == StartPhase.CaughtUp;
+
+    /// <summary>Completes when the phase differs from the given one.</summary>
+    public Task WaitForChangeAsync(StartPhase known, CancellationToken cancellation)
     {
         var published = _published;
-        return published.State == known ? published.Replaced.Task.WaitAsync(cancellation) : Task.CompletedTask;
+        return published.Phase == known ? published.Replaced.Task.WaitAsync(cancellation) : Task.CompletedTask;
     }
 
-    /// <summary>Updates the state until the member has caught up.</summary>
+    /// <summary>Updates the phase until the member has caught up.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         try
@@ -56,7 +58,7 @@ internal sealed class StartProgress(Node.Node node, Func<bool> isFull, ServerOpt
             }
 
             await catchingUp;
-            Publish(new(StartPhase.CaughtUp));
+            Publish(StartPhase.CaughtUp);
         }
         catch (RequestRejectedException)
         {
@@ -64,59 +66,51 @@ internal sealed class StartProgress(Node.Node node, Func<bool> isFull, ServerOpt
         }
     }
 
-    private async Task<StartState> AssessAsync()
+    private async Task<StartPhase> AssessAsync()
     {
         var status = node.Status;
-        var hasLeader = status.Consensus.Leader != MemberId.None;
-        _hasReceivedMissedEntries |= hasLeader && status.Consensus.Commit >= status.Consensus.ClusterCommit;
-        var phase = FindPhase(status);
-        if (phase == StartPhase.CatchingUp)
-            return new(phase);
-
-        // A full volume can keep a change of access out of the log. The other members work, so no recovery needs this one.
-        if (phase == StartPhase.Stuck && hasLeader && !_hasReceivedMissedEntries)
-            return new(phase, MayHaveOutdatedAccess: true);
-        return new(phase, await _accessChanges.HasUnappliedChangeAsync());
-    }
-
-    private StartPhase FindPhase(NodeStatus status)
-    {
         var consensus = status.Consensus;
-        var cannotApply = status.IsHalted || isFull();
-        if (!cannotApply || consensus.Applied != _applied)
-            _workedAt = time.GetTimestamp();
-        _applied = consensus.Applied;
+        var hasLeader = consensus.Leader != MemberId.None;
 
-        // A new member that has received nothing would serve an empty store, in which authentication is off.
-        if (consensus.Applied == LogIndex.Zero)
+        // A new leader's commit index lags, but an entry of its term follows all entries that earlier leaders have committed.
+        _hasReceivedMissedEntries |= hasLeader && consensus.Last.Term == consensus.Term && consensus.Commit >= consensus.ClusterCommit;
+        if (!IsStuck(status))
             return StartPhase.CatchingUp;
-        if (time.GetElapsedTime(_workedAt) >= _survivorDelay)
+
+        // A new member that has applied nothing would serve an empty store, in which authentication is off.
+        if (consensus.Applied == LogIndex.Zero || await _accessChanges.HasUnappliedChangeAsync())
+            return StartPhase.StuckWithOutdatedAccess;
+        if (_hasReceivedMissedEntries)
             return StartPhase.Stuck;
 
-        var leaderless = consensus.TicksWithoutLeader * options.HeartbeatInterval;
-        var hasReplayed = consensus.Applied >= consensus.Commit;
-        return leaderless >= _survivorDelay && hasReplayed ? StartPhase.Survivor : StartPhase.CatchingUp;
+        // A full volume can keep a change of access out of the log. If the other members work, no repair needs this one.
+        return hasLeader ? StartPhase.StuckWithOutdatedAccess : StartPhase.StuckAlone;
     }
 
-    private void Publish(StartState state)
+    private bool IsStuck(NodeStatus status)
+    {
+        var cannotApply = status.IsHalted || isFull();
+        if (!cannotApply || status.Consensus.Applied != _applied)
+            _workedAt = time.GetTimestamp();
+        _applied = status.Consensus.Applied;
+        return time.GetElapsedTime(_workedAt) >= _stuckDelay;
+    }
+
+    private void Publish(StartPhase phase)
     {
         var previous = _published;
-        if (state == previous.State)
+        if (phase == previous.Phase)
             return;
 
-        _published = new(state);
+        _published = new(phase);
         previous.Replaced.SetResult();
-        if (state.Phase is not (StartPhase.Survivor or StartPhase.Stuck))
-            return;
-
-        var cause = state.Phase == StartPhase.Survivor ? "it has not reached a leader" : "its store is damaged or its volume is full";
-        if (state.MayHaveOutdatedAccess)
-            logger.CannotCheckPermissions(cause);
-        else
-            logger.ServingOldState(cause, node.Store.Revision);
+        if (phase == StartPhase.Stuck)
+            logger.ServingOldState(node.Store.Revision);
+        else if (phase is StartPhase.StuckAlone or StartPhase.StuckWithOutdatedAccess)
+            logger.CannotCheckPermissions();
     }
 
-    private sealed record Published(StartState State)
+    private sealed record Published(StartPhase Phase)
     {
         public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

@@ -79,8 +79,8 @@ internal enum MethodTraits
     /// </summary>
     WhileStarting = 32,
 
-    /// <summary>A survivor serves the method from its own state. A read of keys must also be serializable.</summary>
-    OnSurvivor = 64,
+    /// <summary>The method frees space and reveals nothing, so a stuck member serves it even if it has reached no leader.</summary>
+    FreesSpace = 64,
 }
 
 /// <summary>A row of the <see cref="MethodTable"/>. It is also the metadata of the method's endpoint.</summary>

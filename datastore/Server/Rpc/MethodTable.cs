@@ -21,11 +21,11 @@ internal static class MethodTable
     [
         .. Service(
             "etcdserverpb.KV",
-            new("Range", Read, User, Later, Accepted, SerializableOnLearner | OnSurvivor | NotOnStandby),
-            new("RangeStream", Read, User, Later, Accepted, SerializableOnLearner | OnSurvivor | NotOnStandby),
+            new("Range", Read, User, Later, Accepted, SerializableOnLearner | NotOnStandby),
+            new("RangeStream", Read, User, Later, Accepted, SerializableOnLearner | NotOnStandby),
             new("Put", Write, User, Later, Stamped, NotOnStandby),
             new("DeleteRange", Write, User, Later, Stamped, NotOnStandby),
-            new("Txn", Write, User, Later, Stamped, OnSurvivor | NotOnStandby),
+            new("Txn", Write, User, Later, Stamped, NotOnStandby),
             new("Compact", Admin, Root, Later, Stamped)),
         .. Service("etcdserverpb.Watch", new MethodPolicy("Watch", Read, User, Later, Refused, Lasting | Prepaid)),
         .. Service(
@@ -37,7 +37,7 @@ internal static class MethodTable
             new("LeaseLeases", Read, User, Later, Accepted)),
         .. Service(
             "etcdserverpb.Cluster",
-            new("MemberList", Read, User, Later, Accepted, OnSurvivor),
+            new("MemberList", Read, User, Later, Accepted),
             new("MemberAdd", Admin, Root, Later, Refused),
             new("MemberRemove", Admin, Root, OnArrival, Refused),
             new("MemberUpdate", Admin, Root, OnArrival, Refused),
@@ -46,10 +46,10 @@ internal static class MethodTable
             "etcdserverpb.Maintenance",
             new("Status", Read, Anyone, OnArrival, Accepted, OnLearner | WhileStarting),
             new("Alarm", Admin, Root, Later, Stamped),
-            new("Defragment", Admin, Root, OnArrival, Refused, OnSurvivor),
-            new("Hash", Read, Root, OnArrival, Accepted, OnSurvivor),
-            new("HashKV", Read, Root, OnArrival, Accepted, OnSurvivor),
-            new("Snapshot", Admin, Root, OnArrival, Accepted, OnLearner | OnSurvivor | Lasting),
+            new("Defragment", Admin, Root, OnArrival, Refused, FreesSpace),
+            new("Hash", Read, Root, OnArrival, Accepted),
+            new("HashKV", Read, Root, OnArrival, Accepted),
+            new("Snapshot", Admin, Root, OnArrival, Accepted, OnLearner | Lasting),
             new("MoveLeader", Admin, Root, OnArrival, Refused),
             new("Downgrade", Admin, Root, OnArrival, Stamped)),
         .. Service(

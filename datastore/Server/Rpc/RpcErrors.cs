@@ -58,7 +58,7 @@ internal static class RpcErrors
     /// </summary>
     public static RpcException CannotCheckPermissions(MethodPolicy policy) => new(new Status(
         policy.Kind == MethodKind.Administration ? StatusCode.FailedPrecondition : StatusCode.Unavailable,
-        "raftserver: this member cannot check permissions, because entries that it cannot apply may change users, roles or "
+        "raftserver: this member cannot check permissions, because entries that it has not applied may change users, roles or "
         + "authentication; use another member, or free its volume if that is full. If the cluster cannot recover, stop the member and "
         + "use 'raft-server snapshot salvage'"));
 
