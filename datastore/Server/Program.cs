@@ -6,12 +6,10 @@ using Raft.Server;
 using Raft.Server.Administration;
 using Raft.Server.Connections;
 using Raft.Server.Lifecycle;
-using Raft.Server.Limits;
 using Raft.Server.Options;
 using Raft.Server.Restoring;
 using Raft.Server.Snapshots;
 using Raft.Storage;
-using Raft.Transport;
 
 HomeDirectory.ProvideIfMissing();
 if (args is [TenantCommands.Name, ..])
@@ -99,21 +97,8 @@ static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessE
 {
     var host = exit.Host = app.Services.GetRequiredService<MemberHost>();
     host.Failed = error => exit.Begin(error, hasStarted: true);
-    var endpoint = app.Services.GetRequiredService<PeerEndpoint>();
-    var silent = app.Services.GetRequiredService<SilentConnections>();
+    var stop = app.Services.GetRequiredService<GracefulStop>();
     var stopping = app.Lifetime.ApplicationStopping;
-    stopping.Register(() =>
-    {
-        // Transfer leadership before the ports close, so that clients find the new leader immediately.
-        if (host.Failure is null && host.Running is { } member)
-        {
-            member.PrepareShutdownAsync(options.ShutdownTimeout / 2).GetAwaiter().GetResult();
-        }
-
-        endpoint.Close();
-        silent.ResetAll();
-    });
-
     try
     {
         ListenCheck.Ensure(options);
@@ -121,7 +106,10 @@ static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessE
         await app.Services.GetRequiredService<ForcedCluster>().RunAtStartAsync();
         await app.StartAsync();
         earlySignals.Dispose();
-        await app.WaitForShutdownAsync();
+        await Task.Delay(Timeout.Infinite, stopping)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        await stop.RunAsync();
+        await app.StopAsync();
 
         // The application stops if one of these fails, but does not throw.
         var services = app.Services.GetServices<IHostedService>().OfType<BackgroundService>();

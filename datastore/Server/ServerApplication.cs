@@ -106,6 +106,8 @@ internal static class ServerApplication
         services.AddSingleton<CallerAuthenticator>();
         services.AddSingleton<AuthService>();
         services.AddSingleton<MemberHost>();
+        services.AddSingleton<CallCutoff>();
+        services.AddSingleton<GracefulStop>();
         services.AddSingleton<CallerAccounts>();
         services.AddSingleton(new LimitTable(options));
         services.AddSingleton<LimitLog>();

@@ -23,13 +23,14 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
     /// <summary>A client that knows only this member comes back at once, and must not spend its time reconnecting.</summary>
     private static readonly TimeSpan AgeMin = TimeSpan.FromSeconds(5);
 
-    /// <summary>The open connections that have not been asked yet, with the time at which they were accepted.</summary>
-    private readonly ConcurrentDictionary<IConnectionLifetimeNotificationFeature, long> _connections = new();
+    /// <summary>The open connections that have not been asked yet.</summary>
+    private readonly ConcurrentDictionary<IConnectionLifetimeNotificationFeature, OpenConnection> _connections = new();
 
     public void Track(ListenOptions listen) => listen.Use(next => async connection =>
     {
         var lifetime = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>();
-        _connections[lifetime] = time.GetTimestamp();
+        var open = new OpenConnection(time.GetTimestamp());
+        _connections[lifetime] = open;
         try
         {
             await next(connection);
@@ -37,14 +38,16 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
         finally
         {
             _connections.TryRemove(lifetime, out _);
+            open.Ended.SetResult();
         }
     });
 
-    /// <summary>Asks all clients to reconnect, and gives their calls time to end. Streams stay open, so it does not await them.</summary>
+    /// <summary>Asks all clients to reconnect, and waits until they have left or their notice has ended. Streams stay open.</summary>
     public async Task RedirectAllAsync(CancellationToken cancellation)
     {
-        RedirectSome(ageMin: TimeSpan.Zero, countMax: int.MaxValue);
-        await Task.Delay(2 * RoundInterval, time, cancellation);
+        var asked = RedirectSome(ageMin: TimeSpan.Zero, countMax: int.MaxValue);
+        var leaving = Task.WhenAll(asked.Select(static open => open.Ended.Task));
+        await leaving.WaitAsync(CloseAnnouncement.Notice, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>If the host fails to start, it cancels this task, and would log the cancellation as a crash.</summary>
@@ -66,11 +69,13 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
         var hasLogged = false;
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
-            if (host.Running?.Health is not { TurnsClientsAway: true } health)
+            // The connections of a member that is catching up wait for their handshake, and must not be closed.
+            if (host.Running is not { Start.IsCatchingUp: false, Health: { TurnsClientsAway: true } health })
             {
                 hasLogged = false;
             }
-            else if (await health.IsAnotherHealthyAsync(stoppingToken) && RedirectSome(AgeMin, ConnectionsPerRoundMax) && !hasLogged)
+            else if (await health.IsAnotherHealthyAsync(stoppingToken)
+                && RedirectSome(AgeMin, ConnectionsPerRoundMax).Count > 0 && !hasLogged)
             {
                 hasLogged = true;
                 logger.RedirectingClients(MemberHealth.Describe(health.Ailment));
@@ -78,15 +83,20 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
         }
     }
 
-    private bool RedirectSome(TimeSpan ageMin, int countMax)
+    private List<OpenConnection> RedirectSome(TimeSpan ageMin, int countMax)
     {
-        var due = _connections.Where(open => time.GetElapsedTime(open.Value) >= ageMin).Take(countMax).ToList();
+        var due = _connections.Where(open => time.GetElapsedTime(open.Value.AcceptedAt) >= ageMin).Take(countMax).ToList();
         foreach (var (connection, _) in due)
         {
             _connections.TryRemove(connection, out _);
             connection.RequestClose();
         }
 
-        return due.Count > 0;
+        return due.ConvertAll(static open => open.Value);
+    }
+
+    private sealed record OpenConnection(long AcceptedAt)
+    {
+        public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Raft.Server.Lifecycle;
 using Raft.Server.Limits.Connections;
 using Raft.Server.Tls;
 
@@ -84,12 +85,15 @@ internal static class ConnectionSetup
     public static void UseGracefulClose(this ListenOptions listen) =>
         listen.Use(next => connection => GracefulConnection.ServeAsync(connection, next));
 
-    /// <summary>Applies <see cref="UnsentResetFilter"/> to HTTP/2 connections. Call this last.</summary>
-    public static void IgnoreUnsentResets(this ListenOptions listen) => listen.Use(next => connection =>
+    /// <summary>Makes HTTP/2 connections open, run and close as those of etcd do. Call this last.</summary>
+    /// <param name="host">Null unless the port serves clients.</param>
+    public static void AdaptHttp2(this ListenOptions listen, MemberHost? host) => listen.Use(next => connection =>
     {
-        if (connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol.Span.SequenceEqual("h2"u8) == true)
-            connection.Transport = new UnsentResetFilter(connection.Transport, TimeProvider.System);
-        return next(connection);
+        if (connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol.Span.SequenceEqual("h2"u8) != true)
+            return next(connection);
+        var input = new UnsentResetFilter(connection.Transport, TimeProvider.System);
+        connection.Transport = input;
+        return host is null ? next(connection) : ServeClientAsync(connection, next, input, host);
     });
 
     /// <summary>
@@ -132,6 +136,13 @@ internal static class ConnectionSetup
         listen.Use(tls => connection => HttpPreface.DetectAsync(connection, plain!, tls));
         listen.UseTls(options, turns);
         listen.Use(next => plain = next);
+    }
+
+    private static async Task ServeClientAsync(
+        ConnectionContext connection, ConnectionDelegate next, UnsentResetFilter input, MemberHost host)
+    {
+        if (await HandshakeHold.WaitAsync(connection, input, host))
+            await CloseAnnouncement.ServeAsync(connection, next);
     }
 
     private static int CountProbes(TimeSpan timeout) =>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Raft.Server.Lifecycle;
 using Raft.Server.Limits;
 using Raft.Server.Limits.Connections;
 using Raft.Server.Options;
@@ -93,7 +94,7 @@ internal static class ListenerConfiguration
                 listen.Use(next => connection => HttpPreface.DetectAsync(connection, next));
             }
 
-            listen.IgnoreUnsentResets();
+            listen.AdaptHttp2(listener == Listeners.Client ? kestrel.ApplicationServices.GetRequiredService<MemberHost>() : null);
         }
 
         if (url.IsUnixSocket)

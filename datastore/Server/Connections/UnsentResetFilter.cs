@@ -37,6 +37,8 @@ internal sealed class UnsentResetFilter(IDuplexPipe transport, TimeProvider time
     private int _highestStream;
     private (long StartedAt, int Resets) _second;
 
+    public bool HasSeenRequest => _highestStream > 0;
+
     public PipeReader Input => this;
 
     public PipeWriter Output => transport.Output;

@@ -102,5 +102,7 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
         if (call.Caller.MetLimits?.RefusedBy is { } limit && GrpcStatus.FieldsOf(context) is { IsReadOnly: false } fields)
             fields[CallLimits.TrailerName] = limit.Name;
         reports.End(call, context, metrics);
+        if (host.IsLeaving)
+            StopRefusal.OfferRepetition(call, context);
     }
 }

@@ -16,6 +16,7 @@ internal sealed class Readiness(MemberHost host)
 
     private const string NoLeader = "RAFT NO LEADER";
     private const string CatchingUp = "catching up";
+    private const string Leaving = "this member is stopping";
     private const string Unpublished = "the member list does not have this member's client URLs yet";
     private const string Damaged = "the store is damaged; see the member's log";
 
@@ -92,7 +93,9 @@ internal sealed class Readiness(MemberHost host)
             return serializable ? null : MemberHealth.Describe(ailment);
         }
 
-        return GetReadinessError() is { } problem && !(serializable && problem is NoLeader or CatchingUp or Unpublished) ? problem : null;
+        return GetReadinessError() is { } problem && !(serializable && problem is NoLeader or CatchingUp or Unpublished or Leaving)
+            ? problem
+            : null;
     }
 
     /// <summary>
@@ -109,6 +112,11 @@ internal sealed class Readiness(MemberHost host)
         if (host.Running is not { } member)
         {
             return NotRunning;
+        }
+
+        if (host.IsLeaving)
+        {
+            return Leaving;
         }
 
         var status = member.Node.Status.Consensus;
@@ -185,6 +193,11 @@ internal sealed class Readiness(MemberHost host)
         if (host.Running is not { } member)
         {
             return NotRunning;
+        }
+
+        if (host.IsLeaving)
+        {
+            return Leaving;
         }
 
         if (member.Node.Status.Consensus.Leader == MemberId.None)

@@ -25,7 +25,7 @@ namespace Raft.Server.Lifecycle;
 /// </remarks>
 internal sealed class MemberHost(
     ServerOptions options, PeerCertificates certificates, PeerEndpoint endpoint, IHostApplicationLifetime lifetime, TimeProvider time,
-    AuditLog audit, LimitTable limits, ILoggerFactory loggers)
+    CallCutoff cutoff, AuditLog audit, LimitTable limits, ILoggerFactory loggers)
     : IAsyncDisposable
 {
     /// <summary>
@@ -36,7 +36,7 @@ internal sealed class MemberHost(
 
     private readonly ILogger _logger = loggers.CreateLogger<MemberHost>();
     private readonly SemaphoreSlim _changing = new(1, 1);
-    private volatile CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
+    private volatile CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(cutoff.Reached);
 
     /// <summary>Completes when this member learns that it has been removed. The result describes how the removal was detected.</summary>
     private readonly TaskCompletionSource<string> _removal = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -75,9 +75,11 @@ internal sealed class MemberHost(
     /// </summary>
     public CancellationToken Stopping => _stopping.Token;
 
+    /// <summary>Whether the process has been told to stop. It serves its clients until <see cref="Stopping"/>.</summary>
+    public bool IsLeaving => lifetime.ApplicationStopping.IsCancellationRequested;
+
     /// <summary>Whether clients are moving to other members, because this one is stopping or sick.</summary>
-    public bool IsLosingClients =>
-        lifetime.ApplicationStopping.IsCancellationRequested || Running is not { Health.TurnsClientsAway: false };
+    public bool IsLosingClients => IsLeaving || Running is not { Health.TurnsClientsAway: false };
 
     /// <summary>Returns the running member.</summary>
     /// <exception cref="Grpc.Core.RpcException">The member is uninitialized, removed or fenced.</exception>
@@ -237,7 +239,7 @@ internal sealed class MemberHost(
                 await previous.DisposeAsync();
 
                 // Do not dispose the previous token source, because calls may still read its token.
-                _stopping = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
+                _stopping = CancellationTokenSource.CreateLinkedTokenSource(cutoff.Reached);
             }
 
             _directory!.Replace(replacement);

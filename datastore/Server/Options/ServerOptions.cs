@@ -157,6 +157,8 @@ internal sealed record ServerOptions
     /// <summary>The bcrypt cost: the base-2 logarithm of the number of rounds.</summary>
     public int BcryptCost { get; init; }
 
+    public TimeSpan ShutdownDelay { get; init; }
+
     public TimeSpan ShutdownTimeout { get; init; }
 
     public LogLevel LogLevel { get; init; }

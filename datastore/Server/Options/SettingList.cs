@@ -300,6 +300,11 @@ internal static class SettingList
             ZeroIsDefault = true,
         },
         new(
+            "shutdown-delay", "0s",
+            "How long a member keeps accepting clients after SIGTERM while it reports that it is not ready, so that a load balancer can "
+            + "stop using it first. The only voter does not wait.",
+            (o, v) => o with { ShutdownDelay = DurationOrZero(v, TimeSpan.FromMilliseconds(1)) }),
+        new(
             "shutdown-timeout", "10000",
             "Maximum time for calls to end during a graceful shutdown, in milliseconds or as a duration such as 10s. The member then "
             + "saves its store, however long that takes.",

@@ -163,17 +163,23 @@ internal sealed class MaintenanceService(
         SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
         var member = host.Require();
+        var stopping = host.Stopping;
+        using var canceled = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         try
         {
             await exports.SendAsync(
                 Call.Of(context).Caller, member.Node.Store,
-                () => member.Pace.Begin(StorePace.GetYieldTime(Call.Of(context).Deadline.Remaining), context.CancellationToken),
+                () => member.Pace.Begin(StorePace.GetYieldTime(Call.Of(context).Deadline.Remaining), canceled.Token),
                 (chunk, ended) =>
                 {
                     (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), options.EtcdVersion.Cluster);
                     return responseStream.WriteAsync(chunk, ended);
                 },
-                context.CancellationToken);
+                canceled.Token);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            throw RpcErrors.Create(NodeError.Stopped);
         }
         catch (Exception error) when (DataDamage.IsReportedBy(error))
         {

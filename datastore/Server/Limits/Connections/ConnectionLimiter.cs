@@ -21,6 +21,7 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
     private readonly SocketTransportFactory _sockets;
     private readonly CallerAccounts _accounts;
     private readonly List<(EndPoint EndPoint, ListenerLimit Limit, bool IsTls)> _endpoints = [];
+    private readonly List<IConnectionListener> _clientListeners = [];
 
     public ConnectionLimiter(SocketTransportFactory sockets, CallerAccounts accounts, LimitTable limits)
     {
@@ -70,9 +71,19 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
         var (_, limit, isTls) = _endpoints.Find(known => ReferenceEquals(known.EndPoint, endpoint)) is { Limit: not null } same
             ? same
             : _endpoints.Find(known => known.EndPoint.Equals(new IPEndPoint(IPAddress.Loopback, ((IPEndPoint)endpoint).Port)));
-        return new LimitedListener(
-            await _sockets.BindAsync(endpoint, cancellationToken),
-            connection => limit == Clients ? TryEnter(connection, isTls) : limit.TryAcquire(connection.RemoteEndPoint));
+        var listener = await _sockets.BindAsync(endpoint, cancellationToken);
+        if (limit != Clients)
+            return new LimitedListener(listener, connection => limit.TryAcquire(connection.RemoteEndPoint));
+
+        _clientListeners.Add(listener);
+        return new LimitedListener(listener, connection => TryEnter(connection, isTls));
+    }
+
+    /// <summary>Refuses further clients. Their open connections stay, and peers and probes can still connect.</summary>
+    public async Task CloseClientPortsAsync()
+    {
+        foreach (var listener in _clientListeners)
+            await listener.UnbindAsync();
     }
 
     /// <summary>The accounts enforce the limit for clients, because they can close a silent connection instead of refusing.</summary>

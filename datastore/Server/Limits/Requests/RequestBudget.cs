@@ -3,6 +3,7 @@
 using System.Buffers;
 using Grpc.Core;
 using Raft.Server.Calls;
+using Raft.Server.Lifecycle;
 using Raft.Server.Metrics;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
@@ -13,7 +14,7 @@ namespace Raft.Server.Limits.Requests;
 /// Limits the memory used by large requests, from their arrival until the server has responded. gRPC reads a request completely before any
 /// other code can reject it. Without this limit, large requests could exhaust memory before any of them reaches the node.
 /// </summary>
-internal sealed class RequestBudget(LimitTable limits, ServerOptions options, TimeProvider time, IHostApplicationLifetime lifetime)
+internal sealed class RequestBudget(LimitTable limits, ServerOptions options, TimeProvider time, CallCutoff cutoff)
 {
     private readonly FairLimiter _memory = new(limits.RequestMemory);
 
@@ -26,7 +27,7 @@ internal sealed class RequestBudget(LimitTable limits, ServerOptions options, Ti
 
     /// <summary>Creates a reader that reserves memory as the body arrives.</summary>
     public RequestBodyReader CreateBodyReader(HttpContext context, Permit permit, bool isStream) =>
-        new(context.Request.BodyReader, permit, limits.RequestPause, time, isStream, lifetime.ApplicationStopping);
+        new(context.Request.BodyReader, permit, limits.RequestPause, time, isStream, cutoff.Reached);
 
     /// <summary>
     /// Middleware for calls with a single request message. Waits until the message has arrived, and serves the call if there is enough

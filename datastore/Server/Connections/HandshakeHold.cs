@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
+using Raft.Server.Lifecycle;
+
+namespace Raft.Server.Connections;
+
+/// <summary>
+/// Withholds HTTP/2's SETTINGS while the member catches up after its start. Most gRPC libraries use a connection only after that frame, so
+/// they send their calls to the other members, as with etcd. A client that sends a request anyway, such as the operator, is served.
+/// </summary>
+internal static class HandshakeHold
+{
+    /// <summary>The frames before a first request are far smaller. A client that sends more is left to Kestrel and its limits.</summary>
+    private const int OpeningBytesMax = 4096;
+
+    /// <summary>Waits until the connection should be served, and consumes none of its input.</summary>
+    /// <returns>False if the client has left, or the member is stopping.</returns>
+    public static async Task<bool> WaitAsync(ConnectionContext connection, UnsentResetFilter input, MemberHost host)
+    {
+        if (host.Running?.Start is not { IsCatchingUp: true } start)
+            return true;
+
+        var closing = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(host.Stopping, closing);
+        var reading = WaitForRequestAsync(input);
+        await Task.WhenAny(reading, start.WaitForChangeAsync(StartPhase.CatchingUp, ended.Token));
+        await ended.CancelAsync();
+        if (!reading.IsCompleted)
+            input.CancelPendingRead();
+        return await reading && !closing.IsCancellationRequested;
+    }
+
+    /// <summary>Also ends if its read is canceled. Returns false if the client has left.</summary>
+    private static async Task<bool> WaitForRequestAsync(UnsentResetFilter input)
+    {
+        try
+        {
+            while (true)
+            {
+                var read = await input.ReadAsync();
+                if (read.IsCanceled || read.IsCompleted || input.HasSeenRequest || read.Buffer.Length > OpeningBytesMax)
+                {
+                    input.AdvanceTo(read.Buffer.Start);
+                    return !read.IsCompleted;
+                }
+
+                input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            }
+        }
+        catch (Exception error) when (error is IOException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
+}

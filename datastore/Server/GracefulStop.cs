@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Server.Connections;
+using Raft.Server.Lifecycle;
+using Raft.Server.Limits;
+using Raft.Server.Limits.Connections;
+using Raft.Server.Options;
+using Raft.Transport;
+
+namespace Raft.Server;
+
+/// <summary>The steps between the signal to stop and the end of the web server. Clients move away before any call is refused.</summary>
+internal sealed class GracefulStop(
+    MemberHost host, ConnectionLimiter ports, ClientRedirection clients, CallCutoff cutoff, PeerEndpoint peers, SilentConnections silent,
+    ServerOptions options, TimeProvider time)
+{
+    public async Task RunAsync()
+    {
+        if (host.Failure is null && host.Running is { } member)
+        {
+            // The member is no longer ready, but a Service or a load balancer sends it new clients until it has noticed that.
+            if (member.Start.HasCaughtUp && member.Node.Status.Consensus.Configuration.Voters.Count > 1)
+                await Task.Delay(options.ShutdownDelay, time);
+
+            // The ports close first, so that no client returns to this member.
+            await ports.CloseClientPortsAsync();
+            await clients.RedirectAllAsync(CancellationToken.None);
+            await member.PrepareShutdownAsync(options.ShutdownTimeout / 2);
+        }
+
+        cutoff.Reach();
+        peers.Close();
+        silent.ResetAll();
+    }
+}
