@@ -14,7 +14,7 @@ internal sealed class GracefulStop(
     MemberHost host, ConnectionLimiter ports, ClientRedirection clients, CallCutoff cutoff, PeerEndpoint peers, SilentConnections silent,
     ServerOptions options, TimeProvider time)
 {
-    public async Task RunAsync()
+    public async Task RunAsync(IHost server)
     {
         if (host.Failure is null && host.Running is { } member)
         {
@@ -31,5 +31,10 @@ internal sealed class GracefulStop(
         cutoff.Reach();
         peers.Close();
         silent.ResetAll();
+
+        // Kestrel notices at its next heartbeat that a silent client has no calls left, and its own stop ends that heartbeat.
+        using var timeout = new CancellationTokenSource(options.ShutdownTimeout, time);
+        await clients.CloseAllAsync(options.ShutdownTimeout, timeout.Token);
+        await server.StopAsync(timeout.Token);
     }
 }

@@ -108,8 +108,7 @@ static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessE
         earlySignals.Dispose();
         await Task.Delay(Timeout.Infinite, stopping)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        await stop.RunAsync();
-        await app.StopAsync();
+        await stop.RunAsync(app);
 
         // The application stops if one of these fails, but does not throw.
         var services = app.Services.GetServices<IHostedService>().OfType<BackgroundService>();

@@ -23,7 +23,6 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
     /// <summary>A client that knows only this member comes back at once, and must not spend its time reconnecting.</summary>
     private static readonly TimeSpan AgeMin = TimeSpan.FromSeconds(5);
 
-    /// <summary>The open connections that have not been asked yet.</summary>
     private readonly ConcurrentDictionary<IConnectionLifetimeNotificationFeature, OpenConnection> _connections = new();
 
     public void Track(ListenOptions listen) => listen.Use(next => async connection =>
@@ -43,11 +42,16 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
     });
 
     /// <summary>Asks all clients to reconnect, and waits until they have left or their notice has ended. Streams stay open.</summary>
-    public async Task RedirectAllAsync(CancellationToken cancellation)
+    public Task RedirectAllAsync(CancellationToken cancellation) => CloseAllAsync(CloseAnnouncement.Notice, cancellation);
+
+    /// <summary>Asks all clients to reconnect, and waits until their connections have closed or the time has passed.</summary>
+    public async Task CloseAllAsync(TimeSpan timeout, CancellationToken cancellation)
     {
-        var asked = RedirectSome(ageMin: TimeSpan.Zero, countMax: int.MaxValue);
-        var leaving = Task.WhenAll(asked.Select(static open => open.Ended.Task));
-        await leaving.WaitAsync(CloseAnnouncement.Notice, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var open = _connections.ToArray();
+        foreach (var (lifetime, _) in open)
+            lifetime.RequestClose();
+        var closing = Task.WhenAll(open.Select(static connection => connection.Value.Ended.Task));
+        await closing.WaitAsync(timeout, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>If the host fails to start, it cancels this task, and would log the cancellation as a crash.</summary>
@@ -74,8 +78,7 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
             {
                 hasLogged = false;
             }
-            else if (await health.IsAnotherHealthyAsync(stoppingToken)
-                && RedirectSome(AgeMin, ConnectionsPerRoundMax).Count > 0 && !hasLogged)
+            else if (await health.IsAnotherHealthyAsync(stoppingToken) && RedirectSome() && !hasLogged)
             {
                 hasLogged = true;
                 logger.RedirectingClients(MemberHealth.Describe(health.Ailment));
@@ -83,16 +86,16 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
         }
     }
 
-    private List<OpenConnection> RedirectSome(TimeSpan ageMin, int countMax)
+    private bool RedirectSome()
     {
-        var due = _connections.Where(open => time.GetElapsedTime(open.Value.AcceptedAt) >= ageMin).Take(countMax).ToList();
-        foreach (var (connection, _) in due)
-        {
-            _connections.TryRemove(connection, out _);
-            connection.RequestClose();
-        }
-
-        return due.ConvertAll(static open => open.Value);
+        var due = _connections
+            .Where(open => !open.Key.ConnectionClosedRequested.IsCancellationRequested)
+            .Where(open => time.GetElapsedTime(open.Value.AcceptedAt) >= AgeMin)
+            .Take(ConnectionsPerRoundMax)
+            .ToList();
+        foreach (var (lifetime, _) in due)
+            lifetime.RequestClose();
+        return due.Count > 0;
     }
 
     private sealed record OpenConnection(long AcceptedAt)

@@ -25,34 +25,33 @@ internal static class HandshakeHold
 
         var closing = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(host.Stopping, closing);
-        var reading = WaitForRequestAsync(input);
+        var reading = WaitForRequestAsync(input, ended.Token);
         await Task.WhenAny(reading, start.WaitForChangeAsync(StartPhase.CatchingUp, ended.Token));
         await ended.CancelAsync();
-        if (!reading.IsCompleted)
-            input.CancelPendingRead();
-        return await reading && !closing.IsCancellationRequested;
+        if (!await reading || closing.IsCancellationRequested)
+            return false;
+
+        input.Rewind();
+        return true;
     }
 
-    /// <summary>Also ends if its read is canceled. Returns false if the client has left.</summary>
-    private static async Task<bool> WaitForRequestAsync(UnsentResetFilter input)
+    /// <returns>False if the client has left.</returns>
+    private static async Task<bool> WaitForRequestAsync(UnsentResetFilter input, CancellationToken cancellation)
     {
         try
         {
             while (true)
             {
-                var read = await input.ReadAsync();
-                if (read.IsCanceled || read.IsCompleted || input.HasSeenRequest || read.Buffer.Length > OpeningBytesMax)
-                {
-                    input.AdvanceTo(read.Buffer.Start);
-                    return !read.IsCompleted;
-                }
-
+                var read = await input.ReadAsync(cancellation);
+                var bytes = read.Buffer.Length;
                 input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+                if (read.IsCompleted || input.HasSeenRequest || bytes > OpeningBytesMax)
+                    return !read.IsCompleted;
             }
         }
         catch (Exception error) when (error is IOException or OperationCanceledException)
         {
-            return false;
+            return cancellation.IsCancellationRequested;
         }
     }
 }

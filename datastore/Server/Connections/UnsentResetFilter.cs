@@ -35,6 +35,7 @@ internal sealed class UnsentResetFilter(IDuplexPipe transport, TimeProvider time
     private long _nextHeader = PrefaceBytes;
 
     private int _highestStream;
+    private bool _isRewinding;
     private (long StartedAt, int Resets) _second;
 
     public bool HasSeenRequest => _highestStream > 0;
@@ -63,6 +64,14 @@ internal sealed class UnsentResetFilter(IDuplexPipe transport, TimeProvider time
         _nextHeader -= _received.Slice(0, consumed).Length;
         (_received, _passedEnd) = (default, default);
         _input.AdvanceTo(consumed, examinedEnd);
+    }
+
+    /// <summary>Makes the next read return the unconsumed bytes at once, although an earlier reader has examined them.</summary>
+    public void Rewind()
+    {
+        // A canceled read returns these bytes. Kestrel must not see the cancellation, because it would close the connection.
+        _isRewinding = true;
+        _input.CancelPendingRead();
     }
 
     public override void CancelPendingRead() => _input.CancelPendingRead();
@@ -97,7 +106,9 @@ internal sealed class UnsentResetFilter(IDuplexPipe transport, TimeProvider time
         _nextHeader = read.IsCompleted ? reader.Length : _nextHeader;
         var passed = _nextHeader < reader.Length ? _received.Slice(0, _nextHeader) : _received;
         _passedEnd = passed.End;
-        return new(passed, read.IsCanceled, read.IsCompleted);
+        var isCanceled = read.IsCanceled && !_isRewinding;
+        _isRewinding = false;
+        return new(passed, isCanceled, read.IsCompleted);
     }
 
     private bool TryCountReset()
