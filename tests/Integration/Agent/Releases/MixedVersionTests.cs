@@ -55,10 +55,7 @@ public sealed class MixedVersionTests
         }
 
         var (kv, key) = (new KV.KVClient(cluster.GetChannel(first)), ByteString.CopyFromUtf8("1/once"));
-        await LocalCluster.WaitUntilAsync(
-            "the member serves as a survivor", first,
-            async () => (await kv.RangeAsync(new() { Key = key, Serializable = true })).Kvs.Count == 1);
-        var refusal = await Assert.ThrowsAsync<RpcException>(() => kv.RangeAsync(new() { Key = key }).ResponseAsync);
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => kv.RangeAsync(new() { Key = key, Serializable = true }).ResponseAsync);
         Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
 
         await new Auth.AuthClient(cluster.GetChannel(leader)).AuthEnableAsync(new());

@@ -50,7 +50,7 @@ public sealed partial class SalvageGuideTests
             [.. cluster.Members.SelectMany(member => Directory.GetFiles(Path.Combine(member.DataDirectory, "log"), pattern))];
     }
 
-    /// <summary>A snapshot of the survivor would lack the last write, because only the next entry records that it is committed.</summary>
+    /// <summary>The survivor's store lacks the last write, because only the next entry records that it is committed.</summary>
     [Fact]
     public async Task After_a_power_failure_a_survivor_is_salvaged_with_the_last_write_that_it_has_served()
     {

@@ -13,8 +13,8 @@ namespace Raft.Robustness.Tests.Checks;
 /// <summary>Checks that a member's first watch and first serializable read are not older than its start.</summary>
 internal sealed class StartCheck : IAsyncDisposable
 {
-    /// <summary>From then on, a member that cannot catch up may serve older reads, but still no watch.</summary>
-    private static readonly TimeSpan SurvivorDelay = TimeSpan.FromSeconds(15);
+    /// <summary>From then on, a stuck member may serve older reads, but still no watch.</summary>
+    private static readonly TimeSpan StuckDelay = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
     private static readonly ByteString Key = ByteString.CopyFromUtf8("any");
@@ -62,10 +62,6 @@ internal sealed class StartCheck : IAsyncDisposable
 
     private void Begin(TestbedMember member)
     {
-        // Releases up to 0.7.0 do not make this promise.
-        if (member.RunsPreviousRelease)
-            return;
-
         var committed = _getCommittedRevision();
         var sinceStart = Stopwatch.StartNew();
         _checks.Enqueue(Task.Run(async () =>
@@ -75,7 +71,7 @@ internal sealed class StartCheck : IAsyncDisposable
         }));
         _checks.Enqueue(Task.Run(async () =>
         {
-            if (await AskAsync(member, ReadAsync) is { } revision && revision < committed && sinceStart.Elapsed < SurvivorDelay)
+            if (await AskAsync(member, ReadAsync) is { } revision && revision < committed && sinceStart.Elapsed < StuckDelay)
                 _reportViolation($"{member.Name} started after revision {committed}, but its first serializable read had {revision}");
         }));
     }

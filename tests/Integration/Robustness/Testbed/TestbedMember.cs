@@ -41,8 +41,6 @@ internal sealed class TestbedMember : IAsyncDisposable
 
     public int Index { get; }
 
-    public bool RunsPreviousRelease { get; private set; }
-
     public string Name => ((char)('a' + Index)).ToString();
 
     public MemberVolume Disk { get; }
@@ -104,7 +102,6 @@ internal sealed class TestbedMember : IAsyncDisposable
     /// </summary>
     public void Start(bool isNewCluster, string initialCluster)
     {
-        RunsPreviousRelease = isNewCluster && _setup.StartsWithPreviousRelease(Index);
         _arguments =
         [
             .. _setup.MemoryBytes is { } bytes ? MemoryGroup.Create(_network.NamespaceOf(Index), bytes) : [],

@@ -137,6 +137,17 @@ internal sealed class RawHttp2Client : IDisposable
         throw new EndOfStreamException("the server closed the connection");
     }
 
+    /// <summary>Reads until the stream gets a message or is reset, even if the server announces the end of the connection.</summary>
+    public async Task<(FrameType Type, byte[] Payload)> ReadResponseAsync(int stream)
+    {
+        while (true)
+        {
+            var frame = await ReadUntilAsync(stream, FrameType.Data, FrameType.Reset);
+            if (frame.Type != FrameType.GoAway)
+                return frame;
+        }
+    }
+
     /// <summary>Closes this side of the connection gracefully. With TLS, sends close_notify first.</summary>
     public async Task CloseSideAsync()
     {

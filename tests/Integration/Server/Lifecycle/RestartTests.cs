@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Buffers.Binary;
 using System.Text.RegularExpressions;
 using Grpc.Core;
 using Raft.Node;
@@ -11,9 +12,9 @@ namespace Raft.Server.Tests.Lifecycle;
 /// <summary>A member that has started answers no client from a state that is older than its start.</summary>
 public sealed partial class RestartTests
 {
-    private const int LongLogKeys = 60_000;
+    private const int LongLogKeys = 60_000, RefusedStream = 7;
 
-    /// <summary>However slow the machine is, a member with this flag does not become a survivor during a test.</summary>
+    /// <summary>However slow the machine is, the calls to a member with this flag do not time out during a test.</summary>
     private const string Patient = "--election-timeout=50000";
 
     private static readonly Metadata RequireLeader = [new("hasleader", "true")];
@@ -132,19 +133,70 @@ public sealed partial class RestartTests
     }
 
     [Fact]
-    public async Task A_waiting_call_ends_at_its_deadline_and_when_the_member_stops()
+    public async Task A_member_that_returns_alone_serves_no_data_however_long_it_waits()
+    {
+        await using var cluster = await LocalCluster.StartAsync(size: 3, "--bcrypt-cost=4");
+        var (member, others) = (cluster.Members[0], cluster.Members[1..]);
+        await new BulkClient(cluster.GetChannel(member)).FillAsync("secret", 1, valueBytes: 10);
+        await member.Process!.TerminateAsync();
+        await RestartedMember.EnableAuthenticationAsync(cluster.GetChannel(others[0]));
+        await Task.WhenAll(others.Select(other => other.Process!.KillAsync()));
+
+        using var alone = await RestartedMember.StartAsync(cluster, member);
+
+        // Three request timeouts outlast the time after which a stuck member serves.
+        for (var attempt = 0; attempt < 3; attempt++)
+        {
+            Task[] calls = [alone.CountAsync("secret"), alone.SaveSnapshotAsync()];
+            foreach (var call in calls)
+            {
+                var refusal = await Assert.ThrowsAsync<RpcException>(() => call);
+                Assert.Contains(RestartedMember.NotCaughtUp, refusal.Status.Detail, StringComparison.Ordinal);
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_member_completes_a_handshake_only_once_it_has_caught_up_or_got_a_request(bool isTls)
+    {
+        using var tls = new TlsFolder();
+        await using var cluster = await tls.StartAsync(size: 3, isTls);
+        var member = cluster.Members[0];
+        await Task.WhenAll(cluster.Members.Select(each => each.Process!.KillAsync()));
+        cluster.Restart(member);
+        await LocalCluster.WaitUntilLiveAsync(member);
+
+        using var patient = await RawHttp2Client.ConnectAsync(member.ClientUrl, tls.AuthorityIf(isTls));
+        var firstFrame = patient.ReadAsync();
+        using var eager = await RawHttp2Client.ConnectAsync(member.ClientUrl, tls.AuthorityIf(isTls));
+        var status = await eager.RequestAsync("/etcdserverpb.Maintenance/Status", [], [0, 0, 0, 0, 0]);
+        Assert.Equal(RawHttp2Client.FrameType.Data, (await eager.ReadUntilAsync(status, RawHttp2Client.FrameType.Data)).Type);
+        Assert.False(firstFrame.IsCompleted);
+
+        cluster.Members[1..].ForEach(cluster.Restart);
+        Assert.Equal(RawHttp2Client.FrameType.Settings, (await firstFrame)?.Type);
+        var range = await patient.RequestAsync("/etcdserverpb.KV/Range", [], RawHttp2Client.RangeMessage);
+        Assert.Equal(RawHttp2Client.FrameType.Data, (await patient.ReadUntilAsync(range, RawHttp2Client.FrameType.Data)).Type);
+    }
+
+    [Fact]
+    public async Task A_waiting_call_ends_at_its_deadline_and_a_stop_refuses_it_so_that_its_library_repeats_it()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 3);
         await Task.WhenAll(cluster.Members.Select(each => each.Process!.KillAsync()));
         using var restarted = await RestartedMember.StartAsync(cluster, cluster.Members[0], Patient);
 
-        var waiting = restarted.CountAsync("k/");
+        using var client = await RawHttp2Client.ConnectAsync(cluster.Members[0].ClientUrl);
+        var waiting = await client.RequestAsync("/etcdserverpb.KV/Put", [], RawHttp2Client.RangeMessage);
         using var hurried = restarted.Kv.PutAsync(new(), deadline: DateTime.UtcNow.AddMilliseconds(300), cancellationToken: Stop);
         Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<RpcException>(() => hurried.ResponseAsync)).StatusCode);
         Assert.False(await restarted.ProbeAsync("/readyz/serializable_read"));
         Assert.Equal(0, await cluster.Members[0].Process!.TerminateAsync());
 
-        Assert.Equal(NodeError.Stopped.Message, (await Assert.ThrowsAsync<RpcException>(() => waiting)).Status.Detail);
+        var (type, code) = await client.ReadResponseAsync(waiting);
+        Assert.Equal((RawHttp2Client.FrameType.Reset, RefusedStream), (type, BinaryPrimitives.ReadInt32BigEndian(code)));
     }
 
     /// <summary>Calls all methods that need a user at once, without credentials. Returns "METHOD: ERROR" for each entry.</summary>

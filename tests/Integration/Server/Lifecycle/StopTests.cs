@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Text;
 using Google.Protobuf;
@@ -26,14 +27,14 @@ public sealed class StopTests
         using var watch = new Grpc.Health.V1.Health.HealthClient(cluster.GetChannel(member)).Watch(new(), cancellationToken: Stop);
         Assert.True(await watch.ResponseStream.MoveNext(Stop));
         using var http = new HttpClient();
-        using var put = new HalfSentMessage();
+        using var list = new HalfSentMessage();
         using var snapshot = new HalfSentMessage();
         var calls = new[]
         {
-            http.SendAsync(put.To(member, "etcdserverpb.KV/Put"), HttpCompletionOption.ResponseHeadersRead, Stop),
+            http.SendAsync(list.To(member, "etcdserverpb.KV/RangeStream"), HttpCompletionOption.ResponseHeadersRead, Stop),
             http.SendAsync(snapshot.To(member, "etcdserverpb.Maintenance/Snapshot"), HttpCompletionOption.ResponseHeadersRead, Stop),
         };
-        await Task.WhenAll(put.IsHalfSent, snapshot.IsHalfSent);
+        await Task.WhenAll(list.IsHalfSent, snapshot.IsHalfSent);
         var port = new Uri(member.ClientUrl).Port;
         using var silent = new TcpClient("127.0.0.1", port);
         using var json = new TcpClient("127.0.0.1", port);
@@ -42,7 +43,7 @@ public sealed class StopTests
 
         Assert.Equal(0, await member.Process!.TerminateAsync());
 
-        var rejection = await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext(Stop));
+        var rejection = await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.ReadAllAsync(Stop).CountAsync(Stop).AsTask());
         Assert.Equal((StatusCode.Unavailable, "etcdserver: server stopped"), (rejection.StatusCode, rejection.Status.Detail));
         foreach (var response in await Task.WhenAll(calls))
         {
@@ -55,6 +56,61 @@ public sealed class StopTests
         using var reader = new StreamReader(json.GetStream());
         Assert.StartsWith("HTTP/1.1 503", await reader.ReadLineAsync(Stop), StringComparison.Ordinal);
         Assert.DoesNotContain(" fail: ", member.Process.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_write_that_crosses_the_announcement_of_a_stop_is_served(bool isTls)
+    {
+        using var tls = new TlsFolder();
+        await using var cluster = await tls.StartAsync(size: 3, isTls);
+        var member = cluster.Members[0];
+        using var client = await RawHttp2Client.ConnectAsync(member.ClientUrl, tls.AuthorityIf(isTls));
+        await client.ReadUntilAsync(0, RawHttp2Client.FrameType.Settings);
+
+        var stopping = member.Process!.TerminateAsync();
+        var (_, announcement) = await client.ReadUntilAsync(0, RawHttp2Client.FrameType.GoAway);
+        var put = await client.RequestAsync("/etcdserverpb.KV/Put", [], RawHttp2Client.RangeMessage);
+
+        Assert.Equal(int.MaxValue, BinaryPrimitives.ReadInt32BigEndian(announcement));
+        Assert.Equal(RawHttp2Client.FrameType.Data, (await client.ReadResponseAsync(put)).Type);
+        Assert.Throws<SocketException>(() => new TcpClient("127.0.0.1", member.ClientPort));
+        Assert.Equal(0, await stopping);
+    }
+
+    [Fact]
+    public async Task During_the_shutdown_delay_a_member_is_not_ready_but_serves_new_clients()
+    {
+        await using var cluster = await LocalCluster.StartAsync(2, "--shutdown-delay=1h");
+        var member = cluster.Members[0];
+
+        var stopping = member.Process!.TerminateAsync();
+        foreach (var probe in new[] { "/readyz", "/readyz/follows_leader", "/health" })
+            await Until.TrueAsync($"{probe} fails", async () => !await member.ProbeAsync(probe));
+        using var channel = GrpcChannel.ForAddress(member.ClientUrl);
+        await new BulkClient(channel).FillAsync("large", 1, valueBytes: 1_000_000);
+
+        Assert.True(await member.ProbeAsync("/livez"));
+        Assert.False(stopping.IsCompleted);
+        await member.Process.KillAsync();
+        await stopping;
+    }
+
+    [Fact]
+    public async Task The_only_voter_skips_the_shutdown_delay_and_waits_for_no_client_that_has_stopped_reading()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, "--shutdown-delay=1h", "--shutdown-timeout=600000");
+        var member = cluster.Members[0];
+        var client = new BulkClient(cluster.GetChannel(member));
+        using var watcher = await RawHttp2Client.ConnectAsync(member.ClientUrl);
+        var watch = await watcher.RequestAsync("/etcdserverpb.Watch/Watch", [], RawHttp2Client.WatchMessage, isLast: false);
+        await watcher.ReadResponseAsync(watch);
+        await client.Kv.PutAsync(new() { Key = BulkClient.Bytes("x"), Value = ByteString.CopyFrom(new byte[1_000_000]) });
+        using var reader = await RawHttp2Client.ConnectAsync(member.ClientUrl);
+        await reader.ReadResponseAsync(await reader.RequestAsync("/etcdserverpb.Maintenance/Snapshot", [], [0, 0, 0, 0, 0]));
+
+        Assert.Equal(0, await member.Process!.TerminateAsync());
     }
 
     /// <summary>The view keeps the database open, as a rewrite does.</summary>

@@ -133,8 +133,25 @@ public sealed class SmallMemoryTests
         }
     }
 
-    private static Task<LocalCluster> StartAsync(long mebibytes) => LocalCluster.StartAsync(ServerProgram.Raft with
+    /// <summary>Each comparison has two bytes in the request, and about a hundred once it is decoded.</summary>
+    [Fact]
+    public async Task Oversized_transactions_do_not_exhaust_a_member_that_waits_after_its_start()
     {
-        Variables = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"{(mebibytes << 20) * 3 / 4:x}" },
-    });
+        await using var cluster = await StartAsync(mebibytes: 256, size: 2);
+        await Task.WhenAll(cluster.Members.Select(member => member.Process!.KillAsync()));
+        using var waiting = await RestartedMember.StartAsync(cluster, cluster.Members[0]);
+        var request = new TxnRequest { Compare = { Enumerable.Repeat(new Compare(), 750_000) } };
+
+        var refusals = await Task.WhenAll(Enumerable.Range(0, 12)
+            .Select(_ => Assert.ThrowsAsync<RpcException>(() => waiting.Kv.TxnAsync(request, cancellationToken: Stop).ResponseAsync)));
+
+        Assert.All(refusals, refusal => Assert.Matches($"{RestartedMember.NotCaughtUp}|not enough memory for this", refusal.Status.Detail));
+        Assert.True(await waiting.ProbeAsync("/livez"));
+    }
+
+    private static Task<LocalCluster> StartAsync(long mebibytes, int size = 1)
+    {
+        var variables = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"{(mebibytes << 20) * 3 / 4:x}" };
+        return LocalCluster.StartAsync(ServerProgram.Raft with { Variables = variables }, size);
+    }
 }

@@ -126,14 +126,32 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Theory]
-    [InlineData("log")]
-    [InlineData("store")]
-    [InlineData("member")]
-    public void Rejects_a_directory_with_the_remains_of_a_member(string name)
+    [InlineData("log", "0000000000000001.wal")]
+    [InlineData("store", "CURRENT")]
+    [InlineData("store/generation-0000000000000001", "MANIFEST-000005")]
+    [InlineData("store", "table.sst")]
+    [InlineData("member", "db")]
+    public void Rejects_a_directory_with_the_remains_of_a_member(string folder, string name)
     {
-        Directory.CreateDirectory(Path.Combine(Data, name));
+        var file = Path.Combine(Directory.CreateDirectory(Path.Combine(Data, folder)).FullName, name);
+        File.WriteAllText(file, "data");
         Assert.Equal(DataDirectoryProblem.UnknownContent, OpenError().Problem);
-        Assert.True(Directory.Exists(Path.Combine(Data, name)));
+        Assert.True(File.Exists(file));
+    }
+
+    [Fact]
+    public void Initializes_a_directory_that_was_emptied_while_its_member_was_ending()
+    {
+        Directory.CreateDirectory(Path.Combine(Data, "log"));
+        var generation = Directory.CreateDirectory(Path.Combine(Data, "store", "generation-0000000000000001"));
+        File.WriteAllText(Path.Combine(generation.FullName, "000012.sst"), "the last flush");
+        File.WriteAllText(Path.Combine(Data, "store", "DAMAGED"), "'identity' has been removed");
+
+        using var directory = DataDirectory.Open(Data);
+        directory.Initialize(Identity, Log);
+
+        using var store = directory.OpenStore(new());
+        Assert.False(store.Damage.IsFound);
     }
 
     [Fact]
