@@ -19,3 +19,4 @@ build() {
 
 build go-client tests/Integration/Robustness/Workload/go-client/main.go
 build go-application tests/Integration/Surroundings/Applications/application.go
+build go-caller tests/Integration/Surroundings/Callers/caller.go

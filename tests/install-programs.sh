@@ -46,12 +46,17 @@ for group in "$@"; do
       operator/deploy/cluster/plain/install-kubernetes.sh --binaries
       for tool in kubectl helm kube-apiserver; do cache_tool "$tool"; done
       ;;
-    Robustness:programs | Surroundings:programs) [ "$(id -u)" != 0 ] || tests/build-go-clients.sh ;;
+    Robustness:programs) [ "$(id -u)" != 0 ] || tests/build-go-clients.sh ;;
     Server:programs)
       operator/deploy/etcd.sh
       operator/deploy/cluster/plain/install-kubernetes.sh --binaries
       tests/Integration/Server/Clients/python-etcd3.sh
       ;;
     Server:extras) need_npm ;;
+    Surroundings:programs)
+      [ "$(id -u)" = 0 ] || continue
+      tests/build-go-clients.sh
+      tests/Integration/Surroundings/Callers/node-etcd3.sh
+      ;;
   esac > /dev/null
 done

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 
-# Checks the repository's root, C# formatting and analyzer rules, documentation prose and links, shell scripts, Python, Helm charts
-# and GitHub workflows. Runs all checks even if one fails.
+# Checks the repository's root, C# formatting and analyzer rules, documentation prose and links, shell scripts, Python, JavaScript,
+# Helm charts and GitHub workflows. Runs all checks even if one fails.
 set -uo pipefail
 
 CDPATH='' cd "$(dirname "$0")/.." || exit 1
@@ -22,7 +22,14 @@ shell_scripts() { git ls-files -z --cached --others --exclude-standard | xargs -
 lint_shell() { shell_scripts | xargs shellcheck --external-sources --severity=warning; }
 
 # The Python files in other folders are older than this check.
-lint_python() { flake8 --max-line-length=140 tests/Integration/Surroundings/Applications; }
+lint_python() { flake8 --max-line-length=140 tests/Integration/Surroundings/{Applications,Callers}; }
+
+# The JavaScript files in other folders are older than this check.
+lint_javascript() {
+  local rules='{no-undef: 2, no-unused-vars: 2, no-unreachable: 2, eqeqeq: 2, prefer-const: 2, semi: 2, max-len: [2, 140]}'
+  need_npm && npx --yes --prefer-offline eslint@9.9.1 --no-config-lookup --global console,process,require --rule "$rules" \
+    tests/Integration/Surroundings/Callers
+}
 
 # Output that a mistyped command leaves in the root would otherwise be committed unnoticed.
 lint_root() {
@@ -49,6 +56,7 @@ check 'C# formatting' dotnet format whitespace --folder --verify-no-changes --ex
 check 'prose, links and dependencies' tests/run.sh Architecture
 check 'shell scripts' lint_shell
 check 'Python' lint_python
+check 'JavaScript' lint_javascript
 check 'Helm charts' lint_charts
 check 'GitHub workflows' actionlint
 

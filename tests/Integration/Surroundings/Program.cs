@@ -3,6 +3,7 @@
 using System.Globalization;
 using Raft.Surroundings.Tests;
 using Raft.Surroundings.Tests.Applications;
+using Raft.Surroundings.Tests.Callers;
 using Raft.Surroundings.Tests.Conditions;
 using Raft.Surroundings.Tests.Trials;
 
@@ -14,6 +15,10 @@ switch (args)
         return await TrialProcess.ServeAsync(ConditionList.Find(condition), Servers.Create(server, path), folder);
     case [DotnetApplication.Command, var name, var folder, var revision, var url]:
         await new DotnetApplication(name, folder, long.Parse(revision, CultureInfo.InvariantCulture), url).RunAsync();
+        return 1;
+    case [DotnetEtcdCaller.Command, var name, var folder, var revision, .. var urls]:
+        var caller = new DotnetEtcdCaller(name, DotnetEtcdCaller.Connect(folder, urls));
+        await caller.RunAsync(long.Parse(revision, CultureInfo.InvariantCulture));
         return 1;
 }
 

@@ -45,6 +45,32 @@ public sealed class VerdictTests
     }
 
     [Theory]
+    [InlineData(false, 21, "late, 11.0 s")]
+    [InlineData(true, 21, "wrong")]
+    [InlineData(false, 19, "wrong")]
+    public void A_call_that_must_not_fail_is_wrong_if_it_fails_or_hangs(bool fails, double lastSuccess, string expected)
+    {
+        var track = new RepeatedCallTrack("go", "read", _timeline, pause: At(1)) { WorstAllowed = ClientVerdict.Late };
+        track.AddSuccess(At(9));
+        track.AddSuccess(At(lastSuccess));
+        if (fails)
+            track.AddError(At(15), "server stopped");
+
+        Assert.Equal(expected, Judge(track));
+    }
+
+    [Theory]
+    [InlineData(12, "unaffected")]
+    [InlineData(15, "wrong")]
+    public void A_stop_must_end_within_the_tolerance(double exit, string expected)
+    {
+        var track = new StopTrack(_timeline) { WorstAllowed = ClientVerdict.Unaffected };
+        track.Stops.Add(new(At(11), At(exit)));
+
+        Assert.Equal(expected, Judge(track));
+    }
+
+    [Theory]
     [InlineData(19, "wrong")]
     [InlineData(20.5, "unaffected")]
     [InlineData(30, "late, 9.0 s")]

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Processes;
+using Raft.Surroundings.Tests.Verdicts;
 
 namespace Raft.Surroundings.Tests.Applications;
 
@@ -13,7 +14,7 @@ namespace Raft.Surroundings.Tests.Applications;
 /// The arguments are the name, the folder of the certificates, the revision of the first tick, and the endpoints. The output has the lines
 /// <c>watch ok REVISION VERSION</c>, <c>lease ok ID</c>, <c>lock ok</c>, <c>write ok NUMBER</c> and <c>ACTIVITY error TEXT</c>.
 /// </remarks>
-internal sealed record Application(string Name, string[] Command)
+internal record Application(string Name, string[] Command)
 {
     public const string User = "app", Password = "secret";
 
@@ -38,6 +39,14 @@ internal sealed record Application(string Name, string[] Command)
     public TimeSpan ReconnectSpread { get; init; }
 
     private static string[] Python => ["/usr/bin/python3", Repository.Find("tests/Integration/Surroundings/Applications/application.py")];
+
+    public virtual List<Track> CreateTracks(Timeline timeline) =>
+    [
+        new WatchTrack(Name, timeline),
+        new LeaseTrack(Name, timeline, LeaseTime, RenewalInterval),
+        new LockTrack(Name, timeline),
+        new WriteTrack(Name, timeline, Pause),
+    ];
 
     /// <summary>The library looks for due renewals twice per second. It reconnects after about 5, 9 and 16 s, with a random part.</summary>
     private static Application InGo(string name, params string[] flags) =>

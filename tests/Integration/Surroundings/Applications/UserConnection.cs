@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
@@ -47,19 +48,23 @@ internal sealed class UserConnection : IDisposable
     /// <summary>Whether a call has failed. A write to a broken stream does not always throw an <see cref="RpcException"/>.</summary>
     public static bool IsFailure(Exception error) => error is RpcException or IOException or InvalidOperationException or TimeoutException;
 
-    public static SocketsHttpHandler CreateHandler(string folder, string certificate = "client") => new()
+    public static SocketsHttpHandler CreateHandler(string folder, string certificate = "client")
     {
-        SslOptions = new()
+        var handler = new SocketsHttpHandler();
+        UseCertificates(handler.SslOptions, folder, certificate);
+        return handler;
+    }
+
+    public static void UseCertificates(SslClientAuthenticationOptions options, string folder, string certificate = "client")
+    {
+        options.ClientCertificates = [X509Certificate2.CreateFromPemFile($"{folder}/{certificate}.crt", $"{folder}/{certificate}.key")];
+        options.CertificateChainPolicy = new()
         {
-            ClientCertificates = [X509Certificate2.CreateFromPemFile($"{folder}/{certificate}.crt", $"{folder}/{certificate}.key")],
-            CertificateChainPolicy = new()
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile($"{folder}/ca.crt") },
-                RevocationMode = X509RevocationMode.NoCheck,
-            },
-        },
-    };
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile($"{folder}/ca.crt") },
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+    }
 
     public async Task LogInAsync(string user)
     {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Surroundings.Tests.Applications;
+
 namespace Raft.Surroundings.Tests.Trials;
 
 /// <summary>Something that happens around a cluster. An instance serves one trial, and may change anything in its namespaces.</summary>
@@ -8,10 +10,7 @@ internal abstract class Condition
     /// <summary>The name for <c>ONLY</c>.</summary>
     public abstract string Name { get; }
 
-    /// <summary>
-    /// Whether no client gets stuck, however loaded the machine is. Such conditions also run as tests. Those with a graceful stop do not
-    /// qualify, because of the difference in GOAWAY that the compatibility page lists.
-    /// </summary>
+    /// <summary>Whether no client gets stuck, however loaded the machine is. Such conditions also run as tests.</summary>
     public virtual bool IsIndependentOfTiming => false;
 
     /// <summary>Whether the trial keeps a core busy, or needs a free one.</summary>
@@ -19,6 +18,12 @@ internal abstract class Condition
 
     /// <summary>Whether the applications must reconnect, so that the spread of their libraries adds to the tolerance.</summary>
     public virtual bool RestartsMembers => false;
+
+    public virtual bool UsesTls => true;
+
+    public virtual bool UsesAuthentication => true;
+
+    public virtual IReadOnlyList<Application> Applications => Application.All;
 
     /// <summary>The longest wait, apart from blackouts, that does not count as late. The default exceeds an election.</summary>
     public virtual TimeSpan Tolerance => TimeSpan.FromSeconds(3);

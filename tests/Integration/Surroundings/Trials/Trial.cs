@@ -25,8 +25,8 @@ internal sealed class Trial(Condition condition, TrialScene scene)
         select track;
 
     /// <summary>The recipes for locks wait either for the lock's own key, or for older keys below it.</summary>
-    private static IEnumerable<string> HolderKeys =>
-        Application.All.SelectMany(static app => (string[])[$"locks/{app.Name}", $"locks/{app.Name}/holder"]);
+    private IEnumerable<string> HolderKeys =>
+        condition.Applications.SelectMany(static app => (string[])[$"locks/{app.Name}", $"locks/{app.Name}/holder"]);
 
     public async Task SetUpAsync()
     {
@@ -35,15 +35,19 @@ internal sealed class Trial(Condition condition, TrialScene scene)
         await condition.PrepareAsync(scene);
         await scene.StartClusterAsync();
         await condition.FillAsync(scene);
-        await scene.Administrator.AddUserAsync(Application.User);
-        await scene.Administrator.EnableAuthenticationAsync();
+        if (condition.UsesAuthentication)
+        {
+            await scene.Administrator.AddUserAsync(Application.User);
+            await scene.Administrator.EnableAuthenticationAsync();
+        }
 
         await scene.Administrator.ExecuteAsync(HolderKeys.Select(static key => new RequestOp { RequestPut = new() { Key = Bytes(key) } }));
         var beforeTicks = await scene.Administrator.PutAsync("probe");
         scene.RunInBackground(TickAsync());
-        foreach (var application in Application.All)
+        foreach (var application in condition.Applications)
             Start(application, beforeTicks + 1);
-        new Intruder(scene, "no-credentials").Start();
+        if (condition.UsesAuthentication)
+            new Intruder(scene, "no-credentials").Start();
 
         await WaitAsync(StartTimeout, () => Task.FromResult(WorkingTracks.All(static track => track.HasBegun)));
 
@@ -98,7 +102,7 @@ internal sealed class Trial(Condition condition, TrialScene scene)
 
     private TimeSpan GetTolerance(Track track)
     {
-        var application = Application.All.FirstOrDefault(application => application.Name == track.Client);
+        var application = condition.Applications.FirstOrDefault(application => application.Name == track.Client);
         return condition.RestartsMembers && application is not null
             ? condition.Tolerance + application.ReconnectSpread
             : condition.Tolerance;
@@ -123,18 +127,12 @@ internal sealed class Trial(Condition condition, TrialScene scene)
 
     private void Start(Application application, long firstRevision)
     {
-        List<Track> tracks =
-        [
-            new WatchTrack(application.Name, Timeline),
-            new LeaseTrack(application.Name, Timeline, Application.LeaseTime, application.RenewalInterval),
-            new LockTrack(application.Name, Timeline),
-            new WriteTrack(application.Name, Timeline, Application.Pause),
-        ];
+        var tracks = application.CreateTracks(Timeline);
         scene.Tracks.AddRange(tracks);
 
         var members = application.KnowsAllMembers ? scene.Cluster.Members : [scene.Home];
         var ports = scene.ProxyPort is { } proxy ? [proxy] : members.ConvertAll(static member => member.ClientPort);
-        var endpoints = ports.Select(static port => $"https://{TrialScene.ClientAddress}:{port}");
+        var endpoints = ports.Select(port => $"{scene.Home.ClientScheme}://{TrialScene.ClientAddress}:{port}");
         string[] command = [.. application.Command, application.Name, scene.Folder, $"{firstRevision}", .. endpoints];
         scene.Applications.Add(scene.Run(application.Name, command, Record));
 

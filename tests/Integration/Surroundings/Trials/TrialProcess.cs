@@ -80,7 +80,7 @@ internal static class TrialProcess
         if (Environment.ProcessId != 1)
             throw new InvalidOperationException("a trial changes the firewall and the mounts, so start it with `make surroundings`");
 
-        var scene = new TrialScene(server, folder);
+        var scene = new TrialScene(server, folder, condition.UsesTls);
         try
         {
             var trial = new Trial(condition, scene);

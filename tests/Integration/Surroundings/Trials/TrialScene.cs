@@ -7,7 +7,7 @@ using Raft.Surroundings.Tests.Verdicts;
 
 namespace Raft.Surroundings.Tests.Trials;
 
-/// <summary>The cluster and the clients of one trial, as a condition sees them. The cluster has TLS and authentication.</summary>
+/// <summary>The cluster and the clients of one trial, as a condition sees them.</summary>
 internal sealed class TrialScene
 {
     /// <summary>The applications connect to this address, so that a firewall rule can tell their packets from the trial's own.</summary>
@@ -20,11 +20,12 @@ internal sealed class TrialScene
     private readonly List<(string Name, ChildProcess Process)> _memberProcesses = [];
     private readonly ConcurrentQueue<(string Name, string Line)> _logs = [];
 
-    public TrialScene(ServerProgram server, string folder)
+    public TrialScene(ServerProgram server, string folder, bool usesTls)
     {
         Folder = folder;
         Certificates = new(folder);
-        Cluster = new(server.With([.. Certificates.ServerFlags, "--bcrypt-cost=4"]), size: 3, folder);
+        var tlsFlags = usesTls ? Certificates.ServerFlags : [];
+        Cluster = new(server.With([.. tlsFlags, "--bcrypt-cost=4"]), size: 3, folder);
         Administrator = new(Cluster.Members.Select(static member => member.ClientUrl), folder);
         Home = Cluster.Members[0];
         Neighbour = Cluster.Members[1];
@@ -73,18 +74,23 @@ internal sealed class TrialScene
     {
         foreach (var member in Cluster.Members)
         {
-            Cluster.Start(member, options: $"--listen-client-urls=https://0.0.0.0:{member.ClientPort}");
+            Cluster.Start(member, options: $"--listen-client-urls={member.ClientScheme}://0.0.0.0:{member.ClientPort}");
             _memberProcesses.Add((member.Name, member.Process!));
         }
 
         await Cluster.WaitUntilReadyAsync();
         await Administrator.PutAsync("probe");
+        var members = await ListLeaderLastAsync();
+        Home = members[0];
+        Neighbour = members[1];
+    }
+
+    public async Task<List<LocalMember>> ListLeaderLastAsync()
+    {
         var members = await Administrator.CallAsync(static member => member.Cluster.MemberListAsync(new()));
         var status = await Administrator.CallAsync(static member => member.Maintenance.StatusAsync(new()));
         var leader = members.Members.SingleOrDefault(member => member.ID == status.Leader)?.Name;
-        var followers = Cluster.Members.FindAll(member => member.Name != leader);
-        Home = followers[0];
-        Neighbour = followers[1];
+        return [.. Cluster.Members.OrderBy(member => member.Name == leader)];
     }
 
     public void Restart(LocalMember member)

@@ -14,6 +14,9 @@ internal abstract class Track(string client, string activity, Timeline timeline)
 
     public string Activity => activity;
 
+    /// <summary>A worse verdict breaks a promise, and so counts as wrong.</summary>
+    public ClientVerdict WorstAllowed { get; init; } = ClientVerdict.Wrong;
+
     /// <summary>Whether the activity is in progress, so that the condition can begin.</summary>
     public virtual bool HasBegun => !_successes.IsEmpty;
 
@@ -34,18 +37,10 @@ internal abstract class Track(string client, string activity, Timeline timeline)
     /// <param name="tolerance">The longest wait, apart from blackouts, that does not count as late.</param>
     public ClientOutcome Judge(TimeSpan tolerance)
     {
-        if (FindFault() is { } fault)
-            return new(client, activity, ClientVerdict.Wrong, Detail: fault);
-
-        var errors = _errors.Where(error => error.Time >= timeline.Start).Select(static error => error.Text).ToList();
-        if (!HasRecovered)
-            return new(client, activity, ClientVerdict.Stuck, Detail: errors.LastOrDefault() ?? "neither a result nor an error");
-
-        var seconds = ListWaits().Where(wait => wait.To >= timeline.Start).Select(CountAvoidableSeconds).DefaultIfEmpty().Max();
-        var verdict = errors.Count > 0 ? ClientVerdict.Error
-            : seconds > tolerance.TotalSeconds ? ClientVerdict.Late
-            : ClientVerdict.Unaffected;
-        return new(client, activity, verdict, seconds, errors.FirstOrDefault() ?? "") { Tolerance = tolerance.TotalSeconds };
+        var outcome = Observe(tolerance);
+        return outcome.Verdict > WorstAllowed && outcome.Verdict != ClientVerdict.Wrong
+            ? outcome with { Verdict = ClientVerdict.Wrong, Detail = $"{outcome} {outcome.Detail}".TrimEnd() }
+            : outcome;
     }
 
     /// <summary>Returns the intervals from the moment at which a result was due until it arrived.</summary>
@@ -59,6 +54,22 @@ internal abstract class Track(string client, string activity, Timeline timeline)
     {
         var times = Successes.Select(static success => success.Time).ToList();
         return times.Zip(times.Skip(1), (earlier, later) => new Interval(earlier + pause, later));
+    }
+
+    private ClientOutcome Observe(TimeSpan tolerance)
+    {
+        if (FindFault() is { } fault)
+            return new(client, activity, ClientVerdict.Wrong, Detail: fault);
+
+        var errors = _errors.Where(error => error.Time >= timeline.Start).Select(static error => error.Text).ToList();
+        if (!HasRecovered)
+            return new(client, activity, ClientVerdict.Stuck, Detail: errors.LastOrDefault() ?? "neither a result nor an error");
+
+        var seconds = ListWaits().Where(wait => wait.To >= timeline.Start).Select(CountAvoidableSeconds).DefaultIfEmpty().Max();
+        var verdict = errors.Count > 0 ? ClientVerdict.Error
+            : seconds > tolerance.TotalSeconds ? ClientVerdict.Late
+            : ClientVerdict.Unaffected;
+        return new(client, activity, verdict, seconds, errors.FirstOrDefault() ?? "") { Tolerance = tolerance.TotalSeconds };
     }
 
     private double CountAvoidableSeconds(Interval wait) =>

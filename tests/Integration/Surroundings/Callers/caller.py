@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: Apache-2.0
+
+"""A caller with python-etcd3. Caller.cs describes its work, its arguments and its output."""
+
+import os
+import sys
+import threading
+import time
+import urllib.parse
+
+import etcd3
+
+CALL_TIMEOUT = 5
+CALL_PAUSE = 0.05
+KEPT_LEASE_SECONDS = 9
+RENEWED_LEASE_SECONDS = 3600
+
+
+class Caller:
+    def __init__(self, name, client, revision):
+        self.name = name
+        self.client = client
+        self.next_revision = revision
+        self.renewed = client.lease(RENEWED_LEASE_SECONDS)
+        self.kept = client.lease(KEPT_LEASE_SECONDS)
+        self.writes = 0
+
+    def write(self):
+        self.writes += 1
+        self.client.put(f"writes/{self.name}/{self.writes}", "")
+        report(f"write ok {self.writes}")
+
+    def read(self):
+        self.client.get("tick")
+        report("read ok")
+
+    def renew(self):
+        refresh(self.renewed)
+        report("renew ok")
+
+    def watch(self):
+        events, _ = self.client.watch("tick", start_revision=self.next_revision)
+        for event in events:
+            report(f"watch ok {event.mod_revision} {event.version}")
+            self.next_revision = event.mod_revision + 1
+        raise RuntimeError("the watch has ended")
+
+    def keep(self):
+        """The library has no stream that keeps a lease alive."""
+        while True:
+            refresh(self.kept)
+            report(f"lease ok {self.kept.id}")
+            time.sleep(KEPT_LEASE_SECONDS / 3)
+
+
+def refresh(lease):
+    if lease.refresh()[0].TTL <= 0:
+        raise RuntimeError("the lease has expired")
+
+
+def connect(folder, urls):
+    """The library joins a host and a port into gRPC's target, which can list several addresses."""
+    endpoints = [urllib.parse.urlsplit(url) for url in urls]
+    target = "ipv4:" + ",".join(endpoint.netloc for endpoint in endpoints)
+    host, port = target.rsplit(":", 1)
+    files = [f"{folder}/{name}" for name in ("ca.crt", "client.key", "client.crt")] if endpoints[0].scheme == "https" else []
+    return etcd3.client(host, port, *files, timeout=CALL_TIMEOUT, grpc_options=[("grpc.default_authority", endpoints[0].hostname)])
+
+
+def report(line):
+    os.write(sys.stdout.fileno(), f"{line}\n".encode())  # one write, so that the lines of threads do not mix
+
+
+def repeat(activity, work):
+    while True:
+        try:
+            work()
+        except Exception as error:
+            cause = error.__context__ or error  # the library's own exceptions omit the server's message
+            report(f"{activity} error {' '.join(repr(cause).split())}")
+        time.sleep(CALL_PAUSE)
+
+
+def main(name, folder, revision, *urls):
+    app = Caller(name, connect(folder, urls), int(revision))
+    for activity, work in {"write": app.write, "read": app.read, "renew": app.renew, "watch": app.watch, "lease": app.keep}.items():
+        threading.Thread(target=repeat, args=(activity, work)).start()
+    threading.Event().wait()
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
