@@ -11,8 +11,8 @@ namespace Raft.Server;
 
 /// <summary>The steps between the signal to stop and the end of the web server. Clients move away before any call is refused.</summary>
 internal sealed class GracefulStop(
-    MemberHost host, ConnectionLimiter ports, ClientRedirection clients, CallCutoff cutoff, PeerEndpoint peers, SilentConnections silent,
-    ServerOptions options, TimeProvider time)
+    MemberHost host, ConnectionLimiter ports, ClientRedirection clients, StopSignals signals, PeerEndpoint peers,
+    SilentConnections silent, ServerOptions options, TimeProvider time)
 {
     public async Task RunAsync(IHost server)
     {
@@ -24,11 +24,16 @@ internal sealed class GracefulStop(
 
             // The ports close first, so that no client returns to this member.
             await ports.CloseClientPortsAsync();
-            await clients.RedirectAllAsync(CancellationToken.None);
+            var leaving = clients.RedirectAllAsync(CancellationToken.None);
+
+            // Grpc.Net.Client keeps sending calls to a member for as long as a stream holds a connection open.
+            signals.Announce();
+            await leaving;
             await member.PrepareShutdownAsync(options.ShutdownTimeout / 2);
         }
 
-        cutoff.Reach();
+        signals.Announce();
+        signals.Close();
         peers.Close();
         silent.ResetAll();
 

@@ -106,7 +106,7 @@ internal static class ServerApplication
         services.AddSingleton<CallerAuthenticator>();
         services.AddSingleton<AuthService>();
         services.AddSingleton<MemberHost>();
-        services.AddSingleton<CallCutoff>();
+        services.AddSingleton<StopSignals>();
         services.AddSingleton<GracefulStop>();
         services.AddSingleton<CallerAccounts>();
         services.AddSingleton(new LimitTable(options));

@@ -24,7 +24,8 @@ internal sealed class CoordinationCalls(
     public Task<T> RunAsync<T>(ServerCallContext context, Func<CoordinationCall, Task<T>> body) => errors.RunAsync(context, async () =>
     {
         var member = host.Require();
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopping);
+        using var stop = new DeferredStop(host.Stopping);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stop.Token);
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         var call = new CoordinationCall(member, kv, leases, watches, callers, audit, errors, context, ended.Token);
         try

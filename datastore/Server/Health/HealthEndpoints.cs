@@ -80,7 +80,7 @@ internal static class HealthEndpoints
 }
 
 /// <summary>Implements grpc.health.v1.Health. It supports only the empty service name, which refers to the server as a whole.</summary>
-internal sealed class GrpcHealthService(Readiness readiness, CallCutoff cutoff) : Grpc.Health.V1.Health.HealthBase
+internal sealed class GrpcHealthService(Readiness readiness, StopSignals signals) : Grpc.Health.V1.Health.HealthBase
 {
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
         request.Service.Length > 0
@@ -90,7 +90,7 @@ internal sealed class GrpcHealthService(Readiness readiness, CallCutoff cutoff) 
     public override async Task Watch(
         HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responseStream, ServerCallContext context)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, cutoff.Reached);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, signals.Announced);
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
         HealthCheckResponse? last = null;
         try
@@ -109,7 +109,7 @@ internal sealed class GrpcHealthService(Readiness readiness, CallCutoff cutoff) 
         catch (OperationCanceledException)
         {
             // Report an error only on shutdown. Any other cancellation came from the client.
-            if (cutoff.Reached.IsCancellationRequested)
+            if (signals.Announced.IsCancellationRequested)
             {
                 throw RpcErrors.Create(NodeError.Stopped);
             }

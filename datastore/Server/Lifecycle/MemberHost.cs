@@ -25,7 +25,7 @@ namespace Raft.Server.Lifecycle;
 /// </remarks>
 internal sealed class MemberHost(
     ServerOptions options, PeerCertificates certificates, PeerEndpoint endpoint, IHostApplicationLifetime lifetime, TimeProvider time,
-    CallCutoff cutoff, AuditLog audit, LimitTable limits, ILoggerFactory loggers)
+    StopSignals signals, AuditLog audit, LimitTable limits, ILoggerFactory loggers)
     : IAsyncDisposable
 {
     /// <summary>
@@ -36,7 +36,7 @@ internal sealed class MemberHost(
 
     private readonly ILogger _logger = loggers.CreateLogger<MemberHost>();
     private readonly SemaphoreSlim _changing = new(1, 1);
-    private volatile CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(cutoff.Reached);
+    private volatile CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(signals.Announced);
 
     /// <summary>Completes when this member learns that it has been removed. The result describes how the removal was detected.</summary>
     private readonly TaskCompletionSource<string> _removal = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -239,7 +239,7 @@ internal sealed class MemberHost(
                 await previous.DisposeAsync();
 
                 // Do not dispose the previous token source, because calls may still read its token.
-                _stopping = CancellationTokenSource.CreateLinkedTokenSource(cutoff.Reached);
+                _stopping = CancellationTokenSource.CreateLinkedTokenSource(signals.Announced);
             }
 
             _directory!.Replace(replacement);

@@ -76,14 +76,15 @@ internal sealed class LeaseService(
         ServerCallContext context)
     {
         var member = host.Require();
-        var stopping = host.Stopping;
+        using var stop = new DeferredStop(host.Stopping);
+        var stopping = stop.Token;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
         try
         {
             var caller = Call.Of(context).Caller;
             var stream = new LeaseRenewals(
-                requestStream, responseStream, (request, stop) => renewals.StartAsync(caller, () => RenewAsync(member, request), stop));
+                requestStream, responseStream, (request, end) => renewals.StartAsync(caller, () => RenewAsync(member, request), end));
             await stream.RunAsync(ended.Token);
         }
         catch (Exception error) when (RpcErrors.FromRejection(error, context.GetHttpContext()) is { } status)

@@ -14,7 +14,7 @@ namespace Raft.Server.Limits.Requests;
 /// Limits the memory used by large requests, from their arrival until the server has responded. gRPC reads a request completely before any
 /// other code can reject it. Without this limit, large requests could exhaust memory before any of them reaches the node.
 /// </summary>
-internal sealed class RequestBudget(LimitTable limits, ServerOptions options, TimeProvider time, CallCutoff cutoff)
+internal sealed class RequestBudget(LimitTable limits, ServerOptions options, TimeProvider time, StopSignals signals)
 {
     private readonly FairLimiter _memory = new(limits.RequestMemory);
 
@@ -27,7 +27,7 @@ internal sealed class RequestBudget(LimitTable limits, ServerOptions options, Ti
 
     /// <summary>Creates a reader that reserves memory as the body arrives.</summary>
     public RequestBodyReader CreateBodyReader(HttpContext context, Permit permit, bool isStream) =>
-        new(context.Request.BodyReader, permit, limits.RequestPause, time, isStream, cutoff.Reached);
+        new(context.Request.BodyReader, permit, limits.RequestPause, time, isStream, signals.Closed);
 
     /// <summary>
     /// Middleware for calls with a single request message. Waits until the message has arrived, and serves the call if there is enough
