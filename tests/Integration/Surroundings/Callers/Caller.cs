@@ -34,8 +34,11 @@ internal sealed record Caller : Application
         new("go", ToolCache.GetPath("go-caller", "tests/build-go-clients.sh")),
         new("python", "/usr/bin/python3", Repository.Find($"{Sources}/caller.py")),
         new("dotnet-etcd", Environment.ProcessPath!, DotnetEtcdCaller.Command),
-        new("nodejs", "env", $"NODE_PATH={NodeModules}", "node", Repository.Find($"{Sources}/caller.js")),
+        new("nodejs", "env", $"NODE_PATH={NodeModules}", "node", Repository.Find($"{Sources}/caller.js")) { RenewsAtRandom = true },
     ];
+
+    /// <summary>Whether a single renewal picks any member, even one that is down, and is not repeated. It fails with any server.</summary>
+    private bool RenewsAtRandom { get; init; }
 
     private static string NodeModules => ToolCache.GetPath("node-etcd3/node_modules", $"{Sources}/node-etcd3.sh");
 
@@ -43,7 +46,10 @@ internal sealed record Caller : Application
     [
         new WriteTrack(Name, timeline, CallPause) { WorstAllowed = ClientVerdict.Late },
         new RepeatedCallTrack(Name, "read", timeline, CallPause) { WorstAllowed = ClientVerdict.Late },
-        new RepeatedCallTrack(Name, "renew", timeline, CallPause) { WorstAllowed = ClientVerdict.Late },
+        new RepeatedCallTrack(Name, "renew", timeline, CallPause)
+        {
+            WorstAllowed = RenewsAtRandom ? ClientVerdict.Error : ClientVerdict.Late,
+        },
         new WatchTrack(Name, timeline) { WorstAllowed = ClientVerdict.Error },
         new LeaseTrack(Name, timeline, KeptLeaseTime, RenewalInterval) { WorstAllowed = ClientVerdict.Error },
     ];

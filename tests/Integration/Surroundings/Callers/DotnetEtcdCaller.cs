@@ -84,17 +84,20 @@ internal sealed class DotnetEtcdCaller(string name, EtcdClient client)
         Console.WriteLine(seconds > 0 ? "renew ok" : "renew error the lease was not renewed");
     }
 
-    /// <summary>The library's loop does not report its renewals, so this one uses the library's stream directly.</summary>
+    /// <summary>Unlike the library's loop, this one reports its renewals, and notices the end of its stream between them.</summary>
     private async Task KeepAsync(long lease)
     {
         using var call = client.GetConnection().LeaseClient.LeaseKeepAlive();
+        var next = call.ResponseStream.MoveNext();
         while (true)
         {
-            await call.RequestStream.WriteAsync(new() { ID = lease });
-            if (!await call.ResponseStream.MoveNext() || call.ResponseStream.Current.TTL <= 0)
+            if (!next.IsCompleted)
+                await call.RequestStream.WriteAsync(new() { ID = lease });
+            if (!await next || call.ResponseStream.Current.TTL <= 0)
                 throw new InvalidOperationException("the renewals have ended");
             Console.WriteLine($"lease ok {lease}");
-            await Task.Delay(Caller.KeptLeaseTime / 3);
+            next = call.ResponseStream.MoveNext();
+            await Task.WhenAny(next, Task.Delay(Caller.KeptLeaseTime / 3));
         }
     }
 }
