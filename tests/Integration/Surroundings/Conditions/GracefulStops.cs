@@ -18,6 +18,8 @@ internal sealed class GracefulStops(bool usesTls) : Condition
 
     public override string Name => usesTls ? "stops-tls" : "stops-plain";
 
+    public override bool IsBusy => true;
+
     public override bool UsesTls => usesTls;
 
     /// <summary>python-etcd3 cannot log in again.</summary>
