@@ -18,6 +18,14 @@ internal static class PodTemplateBuilder
 
     private const string ReadyPath = "/readyz/follows_leader";
 
+    /// <summary>
+    /// Keeps a stopping member serving until the nodes no longer route new connections to it. A <c>preStop</c> hook would need a shell or
+    /// a recent Kubernetes, and released members refuse unknown flags.
+    /// </summary>
+    private const string DelayVariable = "RAFT_SHUTDOWN_DELAY";
+
+    private const int HashedStartupPeriod = 2;
+
     /// <summary>Builds the template and adds its hash as an annotation.</summary>
     /// <param name="restartRequest">The latest request to restart all members; see <see cref="RestartRequest"/>.</param>
     public static V1PodTemplateSpec Build(RaftCluster cluster, string? restartRequest = null, string? image = null)
@@ -39,7 +47,13 @@ internal static class PodTemplateBuilder
         template.Metadata.Annotations[Labels.TemplateHash] = Hash(template);
 
         // These follow the hash, so that the pods of earlier operators stay current. The probe keeps a learner out of the client Service.
-        return PodPlacement.WithPreference(WithReadyPath(template, $"{ReadyPath}?voter"), cluster);
+        template = WithReadyPath(template, $"{ReadyPath}?voter");
+        template = WithServer(template, server => server with
+        {
+            Env = AddDelay(server.Env),
+            StartupProbe = StartupProbe(periodSeconds: 1),
+        });
+        return PodPlacement.WithPreference(template, cluster);
     }
 
     public static V1Container? FindServer(V1PodTemplateSpec? template) =>
@@ -50,6 +64,20 @@ internal static class PodTemplateBuilder
         TemplateHash.Of(existing) == TemplateHash.Of(template) && FindServer(existing)?.ReadinessProbe?.HttpGet?.Path == ReadyPath
             ? WithReadyPath(template, ReadyPath)
             : template;
+
+    /// <summary>Keeps the startup probe and the variables from operator 0.8.0 or earlier until the user changes the template.</summary>
+    public static V1PodTemplateSpec WithTimingOf(V1PodTemplateSpec template, V1PodTemplateSpec? existing)
+    {
+        if (TemplateHash.Of(existing) != TemplateHash.Of(template)
+            || FindServer(existing) is not { StartupProbe.PeriodSeconds: HashedStartupPeriod, Env: { } earlier })
+            return template;
+        var isDelayGiven = earlier.Any(variable => variable.Name == DelayVariable);
+        return WithServer(template, server => server with
+        {
+            Env = [.. server.Env.Where(variable => isDelayGiven || variable.Name != DelayVariable)],
+            StartupProbe = StartupProbe(HashedStartupPeriod),
+        });
+    }
 
     /// <summary>
     /// Adds the IDs of the fenced clusters to a template. The hash does not change, so the running members are not restarted. They do not
@@ -92,11 +120,20 @@ internal static class PodTemplateBuilder
         return copy;
     }
 
-    private static V1PodTemplateSpec WithReadyPath(V1PodTemplateSpec template, string path)
+    private static V1PodTemplateSpec WithReadyPath(V1PodTemplateSpec template, string path) =>
+        WithServer(template, server => server.ReadinessProbe is { } probe
+            ? server with { ReadinessProbe = probe with { HttpGet = probe.HttpGet with { Path = path } } }
+            : server);
+
+    /// <summary>A user's own variable wins. So does a flag, because the server prefers it.</summary>
+    private static IList<V1EnvVar> AddDelay(IList<V1EnvVar> variables) =>
+        variables.Any(variable => variable?.Name is DelayVariable or "ETCD_SHUTDOWN_DELAY")
+            ? variables
+            : [new V1EnvVar { Name = DelayVariable, Value = "3s" }, .. variables];
+
+    private static V1PodTemplateSpec WithServer(V1PodTemplateSpec template, Func<V1Container, V1Container> change)
     {
-        var containers = template.Spec.Containers.Select(one => one is { Name: ClusterNames.Container, ReadinessProbe: { } probe }
-            ? one with { ReadinessProbe = probe with { HttpGet = probe.HttpGet with { Path = path } } }
-            : one);
+        var containers = template.Spec.Containers.Select(one => one is { Name: ClusterNames.Container } ? change(one) : one);
         return template with { Spec = template.Spec with { Containers = [.. containers] } };
     }
 
@@ -170,15 +207,12 @@ internal static class PodTemplateBuilder
             new V1ContainerPort { Name = "metrics", ContainerPort = ClusterNames.MetricsPort, Protocol = "TCP" },
         ],
         Resources = Resources(cluster.Spec.Resources),
-        // A member with a large Raft log can take several minutes to start. The kubelet restarts the container if it has not started within
-        // ten minutes.
-        StartupProbe = Probe("/livez", periodSeconds: 2, failures: 300),
+        StartupProbe = StartupProbe(HashedStartupPeriod),
         LivenessProbe = Probe("/livez", periodSeconds: 10, failures: 6),
         // Check only that the member follows a leader. The full /readyz check also fails on alarms and slow linearizable reads, which
         // affect the whole cluster and would remove all members from the Service at the same time.
         ReadinessProbe = Probe(ReadyPath, periodSeconds: 2, failures: 3),
         TerminationMessagePolicy = "FallbackToLogsOnError",
-        // No preStop hook is necessary, because the server transfers leadership on SIGTERM.
         SecurityContext = ContainerSecurityContext(),
         VolumeMounts =
         [
@@ -198,6 +232,9 @@ internal static class PodTemplateBuilder
         Name = name,
         ValueFrom = new V1EnvVarSource { FieldRef = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = path } },
     };
+
+    /// <summary>A member with a large Raft log can take several minutes to start, so the kubelet restarts it only after ten.</summary>
+    private static V1Probe StartupProbe(int periodSeconds) => Probe("/livez", periodSeconds, failures: 600 / periodSeconds);
 
     private static V1Probe Probe(string path, int periodSeconds, int failures) => new()
     {

@@ -64,6 +64,7 @@ internal static class StatefulSetRule
         var hasTemporaryMember = view.Move.IsActive && Math.Max(view.Size, view.StatefulSetReplicas) > view.Desired.Replicas;
         template = PodPlacement.Ignoring(template, hasTemporaryMember ? view.Desired.Names.Pod(view.Desired.Replicas) : null);
         template = PodTemplateBuilder.WithProbeOf(template, existing);
+        template = PodTemplateBuilder.WithTimingOf(template, existing);
         return PodTemplateBuilder.WithFencedClusters(template, view.FencedClusterIds);
     }
 

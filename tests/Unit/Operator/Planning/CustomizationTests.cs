@@ -53,6 +53,38 @@ public sealed class CustomizationTests
     public void A_forbidden_or_mistyped_addition_is_named(string json, string expected) =>
         Assert.Contains(WithPodSpec(json).Problems, problem => problem.Contains(expected));
 
+    [Theory]
+    [InlineData("TZ", "RAFT_SHUTDOWN_DELAY=3s")]
+    [InlineData("RAFT_SHUTDOWN_DELAY", "RAFT_SHUTDOWN_DELAY=9s")]
+    [InlineData("ETCD_SHUTDOWN_DELAY", "ETCD_SHUTDOWN_DELAY=9s")]
+    public void Members_delay_their_shutdown_and_the_users_delay_wins(string variable, string expected)
+    {
+        var desired = WithPodSpec($$"""{"containers": [{"name": "raft", "env": [{"name": "{{variable}}", "value": "9s"}]}]}""");
+
+        var delay = Assert.Single(desired.Template.Spec.Containers[0].Env, one => one.Name.Contains("SHUTDOWN_DELAY"));
+
+        Assert.Empty(desired.Problems);
+        Assert.Equal(expected, $"{delay.Name}={delay.Value}");
+    }
+
+    [Fact]
+    public void A_StatefulSet_of_an_earlier_operator_gets_the_delay_and_the_faster_probe_with_its_next_change()
+    {
+        var builder = new ObservationBuilder(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false));
+        var earlier = KubernetesJson.Deserialize<V1PodTemplateSpec>(KubernetesJson.Serialize(builder.Desired.Template));
+        var server = earlier.Spec.Containers[0];
+        server.Env = [.. server.Env.Where(variable => variable.Name != "RAFT_SHUTDOWN_DELAY")];
+        (server.StartupProbe.PeriodSeconds, server.StartupProbe.FailureThreshold) = (2, 300);
+        builder.StatefulSet!.Spec.Template = earlier;
+        builder.PlanStep<Step.Nothing>();
+
+        earlier.SetAnnotation(Labels.TemplateHash, "previous");
+        var updated = ((V1StatefulSet)builder.PlanStep<Step.UpdateObject>().Target).Spec.Template.Spec.Containers[0];
+
+        Assert.Contains(updated.Env, variable => variable.Name == "RAFT_SHUTDOWN_DELAY");
+        Assert.Equal((1, 600), (updated.StartupProbe.PeriodSeconds, updated.StartupProbe.FailureThreshold));
+    }
+
     [Fact]
     public void An_invalid_label_for_the_PVCs_is_named()
     {
