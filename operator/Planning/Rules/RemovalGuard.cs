@@ -14,12 +14,34 @@ internal static class RemovalGuard
     public static Step? Check(ClusterView view, Step? step)
     {
         if (step is not Step.RemoveMember removal || view.Slots.FirstOrDefault(slot => slot.Member?.Id == removal.MemberId)
-            is not { IsVoter: true, Healthy: true, Pod: { } pod, Identity.Status: { IsReady: not null } report })
+            is not { Pod: { } pod } leaving || !CanDrain(leaving))
             return step;
-        if (report.DrainingFor is not { } elapsed)
-            return view.Deferred.FirstDue(new Step.DrainMember($"taking {pod.Name} out of the client Service", pod)) ?? step;
-        return (!pod.Ready && view.Now - pod.ReadyChangedAt >= RoutingTime) || elapsed >= DrainTimeout
+        if (DrainingFor(leaving) is not { } elapsed)
+            return view.Deferred.FirstDue(Drain(leaving)) ?? step;
+        if (leaving.Ordinal >= view.Size && view.Deferred.FirstDue(DrainNextSurplus(view)) is { } next)
+            return next;
+
+        // The node's clock dates the change, and may be ahead.
+        var remaining = pod is { Ready: false, ReadyChangedAt: { } unreadyAt } ? unreadyAt + RoutingTime - view.Now : RoutingTime;
+        return remaining <= TimeSpan.Zero || elapsed >= DrainTimeout
             ? removal with { Drained = pod }
-            : new Step.Wait($"{pod.Name} is leaving the client Service", RequeueIntervals.Short);
+            : new Step.Wait($"{pod.Name} is leaving the client Service", remaining < RoutingTime ? remaining : RoutingTime);
     }
+
+    /// <summary>
+    /// The members that scaling in removes leave the Service together. A quorum stays in it, because the disruption budget does not protect
+    /// unready pods.
+    /// </summary>
+    private static Step.DrainMember? DrainNextSurplus(ClusterView view)
+    {
+        var staying = view.Slots.Where(slot => slot is { IsVoter: true, Healthy: true } && DrainingFor(slot) is null).ToList();
+        var surplus = staying.LastOrDefault(slot => slot.Ordinal >= view.Size && !slot.IsLeader && CanDrain(slot));
+        return surplus is not null && staying.Count > Quorum.Size(view.VoterCount) ? Drain(surplus) : null;
+    }
+
+    private static bool CanDrain(MemberSlot slot) => slot is { IsVoter: true, Healthy: true, Identity.Status.IsReady: not null };
+
+    private static TimeSpan? DrainingFor(MemberSlot slot) => slot.Identity?.Status?.DrainingFor;
+
+    private static Step.DrainMember Drain(MemberSlot slot) => new($"taking {slot.Name} out of the client Service", slot.Pod!);
 }

@@ -4,14 +4,13 @@ namespace Raft.Operator.Planning.Rules;
 
 /// <summary>
 /// Scales in by one ordinal at a time, beginning with the highest: first the member is removed, then its pod, then its volume if
-/// <c>spec.storage.retention.whenScaled</c> is <c>Delete</c>.
+/// <c>spec.storage.retention.whenScaled</c> is <c>Delete</c>. The next removal does not wait for the pod to end.
 /// </summary>
 internal static class ScaleInRule
 {
     public static Step? Decide(ClusterView view)
     {
-        var replicas = view.Size;
-        var remainingPods = Math.Max(replicas, StatefulSetRule.RequiredReplicas(view));
+        var remainingPods = Math.Max(view.Size, StatefulSetRule.RequiredReplicas(view));
         if (view.StatefulSetReplicas > remainingPods && view.Observation.StatefulSet is { } statefulSet)
         {
             var last = view.Desired.Names.Pod(view.StatefulSetReplicas - 1);
@@ -22,17 +21,26 @@ internal static class ScaleInRule
                 statefulSet.Metadata.Name, statefulSet.Metadata.Uid, remainingPods);
         }
 
-        if (view.Slots.LastOrDefault(slot => slot.Ordinal >= view.StatefulSetReplicas && slot.Pod is not null) is { } former)
-            return new Step.Wait($"pod {former.Name} is being deleted", RequeueIntervals.Short);
-        if (view.Deferred.FirstDue(VolumeRetentionRule.DeleteUnusedClaim(view)) is { } deletion)
-            return deletion;
+        return view.Deferred.FirstDue(VolumeRetentionRule.DeleteUnusedClaim(view)) ?? RemoveSurplus(view) ?? WaitForFormerPod(view);
+    }
+
+    private static Step.Wait? WaitForFormerPod(ClusterView view) =>
+        view.Slots.LastOrDefault(slot => slot.Ordinal >= view.StatefulSetReplicas && slot.Pod is not null) is { } former
+            ? new Step.Wait($"pod {former.Name} is being deleted", RequeueIntervals.Short)
+            : null;
+
+    private static Step? RemoveSurplus(ClusterView view)
+    {
+        var replicas = view.Size;
         if (view.Slots.LastOrDefault(slot => slot.Member is not null && slot.Ordinal >= replicas) is not { } surplus)
             return null;
         // If scaling in would remove every voter, ScaleOutRule must first add a member at one of the remaining ordinals.
         if (!view.Slots.Any(slot => slot.IsVoter && slot.Ordinal < replicas))
             return null;
-        if (surplus.IsLeader)
-            return TransferLeadership(view, surplus);
+        // A leader stays in the client Service, so it hands over before its turn if it can.
+        if (view.Leader is { } leader && leader.Ordinal >= replicas
+            && (surplus.IsLeader || TransferTarget.Select(view, mustBeUpdated: false) is not null))
+            return TransferLeadership(view, leader);
         var cause = view.Move.IsActive && surplus.Ordinal == view.Desired.Replicas
             ? view.Growth.Obstacle ?? "the move no longer needs a temporary member"
             : $"the cluster is scaling in to {view.Desired.Replicas} members";

@@ -74,6 +74,49 @@ public sealed class ScalingTests
         Assert.Equal(4, builder.WithoutMember(4).PlanStep<Step.ScaleStatefulSet>().Replicas);
     }
 
+    [Theory]
+    [InlineData(5, 3, 2)]
+    [InlineData(7, 5, 2)]
+    [InlineData(7, 3, 3)]
+    [InlineData(3, 1, 1)]
+    public void The_leaving_members_leave_the_Service_together_as_long_as_a_quorum_stays_in_it(int from, int to, int together)
+    {
+        var run = new OperatorSimulation(seed: 0, TestResources.Cluster(from));
+        run.Settle();
+
+        run.ChangeSpec(spec => spec.Replicas = to);
+        run.RunUntil(() => run.Steps.OfType<Step.RemoveMember>().Any());
+
+        Assert.Equal(together, run.Steps.TakeWhile(step => step is not Step.RemoveMember).OfType<Step.DrainMember>().Count());
+        run.Settle();
+    }
+
+    [Fact]
+    public void A_leader_that_leaves_later_hands_over_first() =>
+        Assert.Equal("store-0", Cluster(3, members: 5).WithLeader(3).PlanStep<Step.MoveLeader>().ToName);
+
+    [Fact]
+    public void The_next_removal_does_not_wait_for_the_pod_of_the_previous_one()
+    {
+        var builder = Cluster(3, members: 5).WithoutMember(4);
+        builder.StatefulSet!.Spec.Replicas = 4;
+
+        Assert.Equal(ObservationBuilder.Id(3), builder.PlanStep<Step.RemoveMember>().MemberId);
+    }
+
+    [Fact]
+    public void A_removal_waits_only_for_the_rest_of_the_time_in_which_the_routes_change()
+    {
+        var builder = Cluster(3, members: 4).WithReports(report => report with { IsReady = true, DrainingFor = TimeSpan.FromSeconds(8) });
+        builder.WithPod(3, pod => pod with { Ready = false, ReadyChangedAt = builder.Now - TimeSpan.FromSeconds(2.5) });
+
+        var wait = builder.PlanStep<Step.Wait>().RequeueAfter;
+        builder.Now += wait;
+
+        Assert.Equal(TimeSpan.FromSeconds(0.5), wait);
+        Assert.NotNull(builder.PlanStep<Step.RemoveMember>().Drained);
+    }
+
     [Fact]
     public void Does_not_remove_a_healthy_member_if_the_cluster_would_lose_quorum() =>
         Cluster(2, members: 3).WithUnreachableMember(1).PlanStep<Step.Wait>();
