@@ -67,7 +67,7 @@ internal sealed class MemberStatusService(MemberHost host, Readiness readiness, 
         !sent.Identity.Equals(current.Identity) || sent.Term != current.Term || sent.Leader != current.Leader
         || sent.IsLearner != current.IsLearner || sent.ClusterVersion != current.ClusterVersion || !sent.Alarms.Equals(current.Alarms)
         || !sent.Ailments.Equals(current.Ailments) || sent.AreVolumesFull != current.AreVolumesFull
-        || sent.Standby?.Summary != current.Standby?.Summary;
+        || sent.Standby?.Summary != current.Standby?.Summary || sent.IsReady != current.IsReady;
 
     /// <summary>
     /// Returns the cached status, refreshing it if it is stale. All streams share the cache, because any client can open a large number of

@@ -13,7 +13,8 @@ namespace Raft.Operator.Effects.Members;
 /// </summary>
 /// <remarks>
 /// With 1,000 clusters, one stream per member would exceed the operator's memory limit. Watching the leader is sufficient: follower
-/// failures appear in the pod status, and the leader reports the alarms and ailments of all members.
+/// failures appear in the pod status, and the leader reports the alarms and ailments of all members. Only a learner's progress appears in
+/// neither, so the stream goes to the learner while there is one.
 /// </remarks>
 internal sealed class LeaderWatches(TimeProvider time) : IDisposable
 {
@@ -25,9 +26,9 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
 
     private readonly ConcurrentDictionary<ObjectKey, Watch> _watches = new();
 
-    private sealed class Watch(MemberClient leader)
+    private sealed class Watch(MemberClient member)
     {
-        public MemberClient Leader => leader;
+        public MemberClient Member => member;
 
         public CancellationTokenSource Stop { get; } = new();
     }
@@ -36,15 +37,15 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
     public event Action<ObjectKey>? Changed;
 
     /// <summary>Returns the connection that carries the cluster's status stream, or null if no stream is open.</summary>
-    public MemberClient? FindConnection(ObjectKey cluster) => _watches.GetValueOrDefault(cluster)?.Leader;
+    public MemberClient? FindConnection(ObjectKey cluster) => _watches.GetValueOrDefault(cluster)?.Member;
 
-    /// <summary>Opens a status stream to the given leader, unless one is already open.</summary>
-    public void Start(ObjectKey cluster, MemberClient leader)
+    /// <summary>Opens a status stream to the given member, unless one is already open.</summary>
+    public void Start(ObjectKey cluster, MemberClient member)
     {
-        if (_watches.TryGetValue(cluster, out var existing) && existing.Leader == leader)
+        if (_watches.TryGetValue(cluster, out var existing) && existing.Member == member)
             return;
         Stop(cluster);
-        var watch = new Watch(leader);
+        var watch = new Watch(member);
         if (_watches.TryAdd(cluster, watch))
             _ = RunAsync(cluster, watch);
     }
@@ -65,11 +66,13 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
     {
         try
         {
-            using var stream = watch.Leader.Status.Watch(new WatchStatusRequest(), cancellationToken: watch.Stop.Token);
+            using var stream = watch.Member.Status.Watch(new WatchStatusRequest(), cancellationToken: watch.Stop.Token);
             WatchStatusResponse? previous = null;
             while (await stream.ResponseStream.MoveNext(CancellationToken.None).WaitAsync(SilenceTimeout, time).ConfigureAwait(false))
             {
                 var current = stream.ResponseStream.Current;
+
+                // The state may have changed since the observation.
                 if (previous is null ? current.Leader != current.Identity.MemberId : HasChanged(previous, current))
                     Changed?.Invoke(cluster);
                 previous = current;
@@ -90,5 +93,6 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
     private static bool HasChanged(WatchStatusResponse previous, WatchStatusResponse current) =>
         previous.Leader != current.Leader || previous.Term != current.Term || !previous.Identity.Equals(current.Identity)
         || !previous.Alarms.Equals(current.Alarms) || !previous.Ailments.Equals(current.Ailments)
-        || previous.AreVolumesFull != current.AreVolumesFull || previous.Standby?.Summary != current.Standby?.Summary;
+        || previous.AreVolumesFull != current.AreVolumesFull || previous.Standby?.Summary != current.Standby?.Summary
+        || previous.IsReady != current.IsReady;
 }

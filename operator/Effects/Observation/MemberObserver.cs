@@ -48,10 +48,11 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
         var members = await ReadMemberListAsync(cluster, pods, credentials, cancellationToken).ConfigureAwait(false);
         var probes = await Task.WhenAll(pods.Select(async pod =>
             (pod.Name, Probe: await ProbeAsync(cluster, pod, credentials, cancellationToken).ConfigureAwait(false)))).ConfigureAwait(false);
-        if (probes.FirstOrDefault(probe => IsLeader(probe.Probe)).Name is { } leader)
+        var learner = probes.FirstOrDefault(probe => IsLearner(probe.Probe, members)).Name;
+        if ((learner ?? probes.FirstOrDefault(probe => IsLeader(probe.Probe)).Name) is { } watched)
         {
-            var address = pods.First(pod => pod.Name == leader).Ip!;
-            leaderWatches.Start(ObjectKey.Of(cluster), clients.GetOrCreate(cluster, leader, address, credentials));
+            var address = pods.First(pod => pod.Name == watched).Ip!;
+            leaderWatches.Start(ObjectKey.Of(cluster), clients.GetOrCreate(cluster, watched, address, credentials));
         }
 
         return (members, probes.ToImmutableDictionary(probe => probe.Name, probe => probe.Probe));
@@ -153,6 +154,9 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
 
     private static bool IsLeader(MemberProbe probe) =>
         probe is MemberProbe.Initialized { Status.Leader: { } leader } initialized && leader == initialized.MemberId;
+
+    private static bool IsLearner(MemberProbe probe, MemberList members) => probe is MemberProbe.Initialized { MemberId: var id }
+        && members is MemberList.Known known && known.Members.Any(member => member.IsLearner && member.Id == id);
 
     // Invalid credentials or an untrusted server mark only this member as unreachable; they do not fail the whole observation.
     private static bool IsUnreachable(Exception error) =>
