@@ -33,22 +33,21 @@ internal sealed record ClientIdentity(X509Certificate2? Certificate, X509Certifi
     }
 }
 
-/// <summary>A gRPC channel to a pod. A new pod with the same name needs a new connection.</summary>
+/// <summary>A gRPC channel to a pod or a Service. A new pod with the same name needs a new connection.</summary>
 internal sealed class MemberConnection : IDisposable
 {
     private const int ClientPort = 2379;
     private readonly GrpcChannel _channel;
 
     public MemberConnection(V1Pod pod, string dnsName, ClientIdentity? identity, PodDialer dialer, int port = ClientPort)
+        : this(pod.Name(), dnsName, identity, CreateHandler(pod, dialer, port), port)
     {
-        Name = pod.Name();
-        var handler = new SocketsHttpHandler
-        {
-            ConnectTimeout = TimeSpan.FromSeconds(1),
-            KeepAlivePingDelay = TimeSpan.FromSeconds(1),
-            KeepAlivePingTimeout = TimeSpan.FromSeconds(1),
-            ConnectCallback = (_, stop) => dialer.DialAsync(pod, port, stop),
-        };
+    }
+
+    /// <summary>Connects as the handler does, and disposes of it.</summary>
+    public MemberConnection(string name, string dnsName, ClientIdentity? identity, SocketsHttpHandler handler, int port = ClientPort)
+    {
+        Name = name;
         if (identity is not null)
         {
             handler.SslOptions = new SslClientAuthenticationOptions
@@ -116,4 +115,12 @@ internal sealed class MemberConnection : IDisposable
     }
 
     public void Dispose() => _channel.Dispose();
+
+    private static SocketsHttpHandler CreateHandler(V1Pod pod, PodDialer dialer, int port) => new()
+    {
+        ConnectTimeout = TimeSpan.FromSeconds(1),
+        KeepAlivePingDelay = TimeSpan.FromSeconds(1),
+        KeepAlivePingTimeout = TimeSpan.FromSeconds(1),
+        ConnectCallback = (_, stop) => dialer.DialAsync(pod, port, stop),
+    };
 }

@@ -21,7 +21,7 @@ internal sealed class PodDialer(Kubernetes client, bool forward)
         return forward ? await ForwardAsync(pod, port, stop) : await ConnectAsync(address, port, stop);
     }
 
-    private static async Task<Stream> ConnectAsync(string address, int port, CancellationToken stop)
+    public static async Task<Stream> ConnectAsync(string address, int port, CancellationToken stop)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try

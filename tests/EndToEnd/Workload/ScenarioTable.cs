@@ -15,12 +15,20 @@ internal sealed class ScenarioTable(string folder)
     private readonly List<string> _measurements = [];
 
     /// <summary>Adds a duration to the list below the table. Tests do not assert it, because it depends on the machine.</summary>
-    public void AddMeasurement(string name, TimeSpan duration) =>
+    public void AddMeasurement(string name, TimeSpan duration)
+    {
         _measurements.Add(string.Create(CultureInfo.InvariantCulture, $"- {name}: {duration.TotalSeconds:0.0} s"));
+        Save();
+    }
 
     public void Add(ScenarioOutcome row)
     {
         _rows.Add(row);
+        Save();
+    }
+
+    private void Save()
+    {
         Directory.CreateDirectory(folder);
         File.WriteAllText(Path.Combine(folder, "table.md"), Render());
         File.WriteAllText(Path.Combine(folder, "failed-requests.txt"), RenderFailures());
