@@ -145,14 +145,18 @@ internal sealed class ServiceClient : IAsyncDisposable
     private async Task RenewAsync(long lease)
     {
         using var call = _connection.Leases.LeaseKeepAlive(cancellationToken: _stop.Token);
+
+        // Only the responses have the server's status. Sending on an ended stream fails with a local error, which ends that loop.
+        _ = SendRenewalsAsync(call.RequestStream, lease);
+        while (await call.ResponseStream.MoveNext().WaitAsync(Timeout))
+            Assert.True(call.ResponseStream.Current.TTL > 0, "the lease has expired");
+    }
+
+    private async Task SendRenewalsAsync(IClientStreamWriter<LeaseKeepAliveRequest> requests, long lease)
+    {
         using var timer = new PeriodicTimer(10 * Pause);
         do
-        {
-            await call.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease });
-            if (!await call.ResponseStream.MoveNext().WaitAsync(Timeout))
-                return;
-            Assert.True(call.ResponseStream.Current.TTL > 0, "the lease has expired");
-        }
+            await requests.WriteAsync(new LeaseKeepAliveRequest { ID = lease });
         while (await timer.WaitForNextTickAsync(_stop.Token));
     }
 
