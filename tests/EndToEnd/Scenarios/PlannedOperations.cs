@@ -6,7 +6,7 @@ using Raft.EndToEnd.Tests.Workload;
 
 namespace Raft.EndToEnd.Tests.Scenarios;
 
-/// <summary>Runs each planned operation beside an application that tolerates no error, and adds its time to the results.</summary>
+/// <summary>Runs each planned operation while an application tolerates no error, and adds its time to the results.</summary>
 public sealed class PlannedOperations(RunningCluster running) : IClassFixture<RunningCluster>
 {
     private readonly RaftClusterUnderTest _cluster = running.Cluster;
