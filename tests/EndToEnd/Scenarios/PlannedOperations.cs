@@ -19,7 +19,7 @@ public sealed class PlannedOperations(RunningCluster running) : IClassFixture<Ru
         Assert.SkipUnless(await _kubernetes.Machine.GetImplementationAsync() == "plain", "this machine must reach the node ports");
         await _cluster.PatchAsync("""{"clientService": {"type": "NodePort"}}""");
         await _cluster.WaitUntilStableAsync(3);
-        await using var client = await ServiceClient.StartAsync(_kubernetes, _cluster.Name);
+        await using var client = await ServiceClient.StartAsync(_kubernetes, EndToEndEnvironment.Namespace, _cluster.Name);
 
         await MeasureAsync("rolling restart", RestartAsync);
         await MeasureAsync("change resources", () => _cluster.PatchAsync("""{"resources": {"requests": {"memory": "80Mi"}}}"""));

@@ -39,15 +39,14 @@ internal sealed class ServiceClient : IAsyncDisposable
     public IReadOnlyCollection<string> Failures => _failures;
 
     /// <summary>Starts the application. The Service needs a node port, because only the nodes have routes to its own address.</summary>
-    public static async Task<ServiceClient> StartAsync(KubernetesAccess kubernetes, string cluster)
+    public static async Task<ServiceClient> StartAsync(KubernetesAccess kubernetes, string ns, string cluster)
     {
-        const string Namespace = EndToEndEnvironment.Namespace;
         var api = kubernetes.Client.CoreV1;
-        var service = await api.ReadNamespacedServiceAsync($"{cluster}-client", Namespace);
-        var secret = await api.ReadNamespacedSecretAsync($"{cluster}-client-tls", Namespace);
+        var service = await api.ReadNamespacedServiceAsync($"{cluster}-client", ns);
+        var secret = await api.ReadNamespacedSecretAsync($"{cluster}-client-tls", ns);
         var node = (await api.ListNodeAsync()).Items[0].Status.Addresses.First(address => address.Type == "InternalIP");
         var client = new ServiceClient(
-            $"{cluster}-client.{Namespace}.svc", ClientIdentity.From(secret), (node.Address, service.Spec.Ports[0].NodePort!.Value));
+            $"{cluster}-client.{ns}.svc", ClientIdentity.From(secret), (node.Address, service.Spec.Ports[0].NodePort!.Value));
         await client.StartAsync();
         return client;
     }
