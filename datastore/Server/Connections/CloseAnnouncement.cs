@@ -9,7 +9,7 @@ namespace Raft.Server.Connections;
 
 /// <summary>
 /// Closes an HTTP/2 connection in two steps (RFC 9113, section 6.8). It first sends a GOAWAY that refuses no call, and tells Kestrel to
-/// close only once the calls that were on their way have arrived. Kestrel alone would refuse them, and gRPC's C core can then hang.
+/// close only once the calls in flight have arrived. Kestrel alone would refuse them, and gRPC's C core can then hang.
 /// </summary>
 internal sealed class CloseAnnouncement(IConnectionLifetimeNotificationFeature connection) : IConnectionLifetimeNotificationFeature
 {

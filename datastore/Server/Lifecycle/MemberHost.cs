@@ -75,7 +75,7 @@ internal sealed class MemberHost(
     /// </summary>
     public CancellationToken Stopping => _stopping.Token;
 
-    /// <summary>Whether the process has been told to stop. It serves its clients until <see cref="Stopping"/>.</summary>
+    /// <summary>Whether the process has begun to stop. It serves its clients until <see cref="Stopping"/>.</summary>
     public bool IsLeaving => lifetime.ApplicationStopping.IsCancellationRequested;
 
     /// <summary>Whether clients are moving to other members, because this one is stopping or sick.</summary>

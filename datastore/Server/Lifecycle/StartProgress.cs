@@ -15,7 +15,7 @@ internal sealed class StartProgress(Node.Node node, Func<bool> isFull, ServerOpt
 {
     private const int ElectionTimeoutsMin = 3;
 
-    /// <summary>A volume that is full only for a moment, for example during a merge of files, has room again sooner.</summary>
+    /// <summary>A volume that is full only for a moment, for example during a merge of files, has space again sooner.</summary>
     private static readonly TimeSpan StuckDelayMin = TimeSpan.FromSeconds(15);
 
     private readonly TimeSpan _stuckDelay = new[] { StuckDelayMin, ElectionTimeoutsMin * options.ElectionTimeout }.Max();

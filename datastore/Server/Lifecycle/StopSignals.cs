@@ -10,7 +10,7 @@ internal sealed class StopSignals : IDisposable
 
     public StopSignals() => (Announced, Closed) = (_announced.Token, _closed.Token);
 
-    /// <summary>The clients have been asked to leave, so streams and waiting calls end. Calls that are on their way are served.</summary>
+    /// <summary>The clients have been asked to leave, so streams and waiting calls end. Calls in flight are served.</summary>
     public CancellationToken Announced { get; }
 
     /// <summary>The member serves no further call, so it no longer waits for the rest of a request.</summary>

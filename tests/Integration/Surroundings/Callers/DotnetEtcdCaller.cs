@@ -8,7 +8,7 @@ using static Raft.Surroundings.Tests.Applications.UserConnection;
 
 namespace Raft.Surroundings.Tests.Callers;
 
-/// <summary>A <see cref="Caller"/> with dotnet-etcd.</summary>
+/// <summary>A <see cref="CallingApplication"/> with dotnet-etcd.</summary>
 internal sealed class DotnetEtcdCaller(string name, EtcdClient client)
 {
     public const string Command = "caller";
@@ -29,7 +29,7 @@ internal sealed class DotnetEtcdCaller(string name, EtcdClient client)
     public async Task RunAsync(long firstRevision)
     {
         var renewed = await client.LeaseGrantAsync(new() { TTL = RenewedLeaseSeconds });
-        var kept = await client.LeaseGrantAsync(new() { TTL = (long)Caller.KeptLeaseTime.TotalSeconds });
+        var kept = await client.LeaseGrantAsync(new() { TTL = (long)CallingApplication.KeptLeaseTime.TotalSeconds });
 
         // The library resumes a watch by itself.
         await client.WatchAsync(new WatchRequest { CreateRequest = new() { Key = Bytes("tick"), StartRevision = firstRevision } }, Report);
@@ -59,7 +59,7 @@ internal sealed class DotnetEtcdCaller(string name, EtcdClient client)
                 Console.WriteLine($"{activity} error {error.Message.ReplaceLineEndings(" ")}");
             }
 
-            await Task.Delay(Caller.CallPause);
+            await Task.Delay(CallingApplication.CallPause);
         }
     }
 
@@ -97,7 +97,7 @@ internal sealed class DotnetEtcdCaller(string name, EtcdClient client)
                 throw new InvalidOperationException("the renewals have ended");
             Console.WriteLine($"lease ok {lease}");
             next = call.ResponseStream.MoveNext();
-            await Task.WhenAny(next, Task.Delay(Caller.KeptLeaseTime / 3));
+            await Task.WhenAny(next, Task.Delay(CallingApplication.KeptLeaseTime / 3));
         }
     }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A caller with etcd's Go client. Caller.cs describes its work, its arguments and its output.
+// A caller with etcd's Go client. CallingApplication.cs describes its work, its arguments and its output.
 package main
 
 import (

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A caller with the Node.js library etcd3. Caller.cs describes its work, its arguments and its output.
+// A caller with the Node.js library etcd3. CallingApplication.cs describes its work, its arguments and its output.
 const { readFileSync } = require('node:fs');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Etcd3 } = require('etcd3');

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 
-"""A caller with python-etcd3. Caller.cs describes its work, its arguments and its output."""
+"""A caller with python-etcd3. CallingApplication.cs describes its work, its arguments and its output."""
 
 import os
 import sys
@@ -16,7 +16,7 @@ KEPT_LEASE_SECONDS = 9
 RENEWED_LEASE_SECONDS = 3600
 
 
-class Caller:
+class CallingApplication:
     def __init__(self, name, client, revision):
         self.name = name
         self.client = client
@@ -82,7 +82,7 @@ def repeat(activity, work):
 
 
 def main(name, folder, revision, *urls):
-    app = Caller(name, connect(folder, urls), int(revision))
+    app = CallingApplication(name, connect(folder, urls), int(revision))
     for activity, work in {"write": app.write, "read": app.read, "renew": app.renew, "watch": app.watch, "lease": app.keep}.items():
         threading.Thread(target=repeat, args=(activity, work)).start()
     threading.Event().wait()

@@ -25,7 +25,7 @@ internal sealed class GracefulStops(bool usesTls) : Condition
     /// <summary>python-etcd3 cannot log in again.</summary>
     public override bool UsesAuthentication => false;
 
-    public override IReadOnlyList<Application> Applications => Caller.OfEachLibrary;
+    public override IReadOnlyList<Application> Applications => CallingApplication.OfEachLibrary;
 
     public override TimeSpan Tolerance => Application.CallTimeout;
 

@@ -8,28 +8,28 @@ namespace Raft.Surroundings.Tests.Callers;
 
 /// <summary>
 /// An application with a single client that lists all members, and has its library's defaults. It keeps putting <c>writes/NAME/NUMBER</c>,
-/// reading the key <c>tick</c> and renewing a lease, and never repeats a call. Beside these calls, it watches <c>tick</c> and lets the
+/// reading the key <c>tick</c> and renewing a lease, and never repeats a call. It also watches <c>tick</c> and lets the
 /// library keep another lease alive. It opens these two streams again if the library does not.
 /// </summary>
 /// <remarks>
 /// The arguments and the output are those of an <see cref="Application"/>, with <c>read ok</c> and <c>renew ok</c> instead of the lock.
 /// The scheme of the endpoints selects TLS.
 /// </remarks>
-internal sealed record Caller : Application
+internal sealed record CallingApplication : Application
 {
     public static readonly TimeSpan CallPause = TimeSpan.FromMilliseconds(50);
     public static readonly TimeSpan KeptLeaseTime = TimeSpan.FromSeconds(9);
 
     private const string Sources = "tests/Integration/Surroundings/Callers";
 
-    private Caller(string name, params string[] command)
+    private CallingApplication(string name, params string[] command)
         : base(name, command)
     {
         KnowsAllMembers = true;
         RenewalInterval = KeptLeaseTime / 3;
     }
 
-    public static IReadOnlyList<Caller> OfEachLibrary =>
+    public static IReadOnlyList<CallingApplication> OfEachLibrary =>
     [
         new("go", ToolCache.GetPath("go-caller", "tests/build-go-clients.sh")),
         new("python", "/usr/bin/python3", Repository.Find($"{Sources}/caller.py")),
