@@ -39,7 +39,7 @@ internal sealed class GracefulStop(
 
         // Kestrel notices at its next heartbeat that a silent client has no calls left, and its own stop ends that heartbeat.
         using var timeout = new CancellationTokenSource(options.ShutdownTimeout, time);
-        await clients.CloseAllAsync(options.ShutdownTimeout, timeout.Token);
+        await clients.CloseAllAsync(timeout.Token);
         await server.StopAsync(timeout.Token);
     }
 }

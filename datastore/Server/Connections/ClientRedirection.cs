@@ -23,12 +23,15 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
     /// <summary>A client that knows only this member comes back at once, and must not spend its time reconnecting.</summary>
     private static readonly TimeSpan AgeMin = TimeSpan.FromSeconds(5);
 
+    /// <summary>A stopping member aborts a connection that has sent nothing for this long.</summary>
+    private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentDictionary<IConnectionLifetimeNotificationFeature, OpenConnection> _connections = new();
 
     public void Track(ListenOptions listen) => listen.Use(next => async connection =>
     {
         var lifetime = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>();
-        var open = new OpenConnection(time.GetTimestamp());
+        var open = new OpenConnection(connection.Features.GetRequiredFeature<GracefulConnection>(), time.GetTimestamp());
         _connections[lifetime] = open;
         try
         {
@@ -42,17 +45,14 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
     });
 
     /// <summary>Asks all clients to reconnect, and waits until they have left or their notice has ended. Streams stay open.</summary>
-    public Task RedirectAllAsync(CancellationToken cancellation) => CloseAllAsync(CloseAnnouncement.Notice, cancellation);
-
-    /// <summary>Asks all clients to reconnect, and waits until their connections have closed or the time has passed.</summary>
-    public async Task CloseAllAsync(TimeSpan timeout, CancellationToken cancellation)
+    public async Task RedirectAllAsync(CancellationToken cancellation)
     {
-        var open = _connections.ToArray();
-        foreach (var (lifetime, _) in open)
-            lifetime.RequestClose();
-        var closing = Task.WhenAll(open.Select(static connection => connection.Value.Ended.Task));
-        await closing.WaitAsync(timeout, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var leaving = Task.WhenAll(RedirectAll().Select(static open => open.Ended.Task));
+        await leaving.WaitAsync(CloseAnnouncement.Notice, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    /// <summary>Waits for the last responses of a stopping member, but aborts a connection whose client no longer reads them.</summary>
+    public Task CloseAllAsync(CancellationToken cancellation) => Task.WhenAll(RedirectAll().Select(open => CloseAsync(open, cancellation)));
 
     /// <summary>If the host fails to start, it cancels this task, and would log the cancellation as a crash.</summary>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -86,6 +86,26 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
         }
     }
 
+    private async Task CloseAsync(OpenConnection open, CancellationToken cancellation)
+    {
+        var ended = open.Ended.Task;
+        while (!ended.IsCompleted && !cancellation.IsCancellationRequested)
+        {
+            var sentBytes = open.Transport.SentBytes;
+            await ended.WaitAsync(StallTime, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (open.Transport.SentBytes == sentBytes)
+                open.Transport.Abort();
+        }
+    }
+
+    private List<OpenConnection> RedirectAll()
+    {
+        var all = _connections.ToArray();
+        foreach (var (lifetime, _) in all)
+            lifetime.RequestClose();
+        return [.. all.Select(static open => open.Value)];
+    }
+
     private bool RedirectSome()
     {
         var due = _connections
@@ -98,7 +118,7 @@ internal sealed class ClientRedirection(MemberHost host, TimeProvider time, ILog
         return due.Count > 0;
     }
 
-    private sealed record OpenConnection(long AcceptedAt)
+    private sealed record OpenConnection(GracefulConnection Transport, long AcceptedAt)
     {
         public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

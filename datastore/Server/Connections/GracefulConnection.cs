@@ -48,6 +48,7 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
     private readonly TaskCompletionSource _ended = new();
     private readonly CancellationTokenSource _closed = new();
     private int _isAborted;
+    private long _sentBytes;
 
     private GracefulConnection(ConnectionContext connection, Socket socket)
     {
@@ -62,6 +63,9 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
             static closed => ((CancellationTokenSource)closed!).CancelAfter(RequestTimeout), _closed);
         _sending = SendAsync();
     }
+
+    /// <summary>The bytes that the socket has accepted so far. Thread-safe.</summary>
+    public long SentBytes => Volatile.Read(ref _sentBytes);
 
     public override IDuplexPipe Transport { get; set; }
 
@@ -102,6 +106,7 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
     {
         var socket = connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket;
         var graceful = new GracefulConnection(connection, socket);
+        connection.Features.Set(graceful);
         try
         {
             await next(graceful);
@@ -199,6 +204,7 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
                     await _socket.SendAsync(segments);
                 }
 
+                Volatile.Write(ref _sentBytes, _sentBytes + read.Buffer.Length);
                 reader.AdvanceTo(read.Buffer.End);
                 if (read.IsCompleted || read.IsCanceled)
                 {

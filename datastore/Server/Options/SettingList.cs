@@ -301,8 +301,8 @@ internal static class SettingList
         },
         new(
             "shutdown-delay", "0s",
-            "How long a member keeps accepting clients after SIGTERM while it reports that it is not ready, so that a load balancer can "
-            + "stop using it first. The only voter does not wait.",
+            "How long a member keeps accepting clients after SIGTERM, as a duration such as 3s. It reports that it is not ready, so that "
+            + "a load balancer can stop using it first. The only voter does not wait.",
             (o, v) => o with { ShutdownDelay = DurationOrZero(v, TimeSpan.FromMilliseconds(1)) }),
         new(
             "shutdown-timeout", "10000",

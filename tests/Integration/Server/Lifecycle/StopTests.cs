@@ -109,6 +109,8 @@ public sealed class StopTests
         await client.Kv.PutAsync(new() { Key = BulkClient.Bytes("x"), Value = ByteString.CopyFrom(new byte[1_000_000]) });
         using var reader = await RawHttp2Client.ConnectAsync(member.ClientUrl);
         await reader.ReadResponseAsync(await reader.RequestAsync("/etcdserverpb.Maintenance/Snapshot", [], [0, 0, 0, 0, 0]));
+        using var getter = await RawHttp2Client.ConnectAsync(member.ClientUrl);
+        await getter.ReadResponseAsync(await getter.RequestAsync("/etcdserverpb.KV/Range", [], RawHttp2Client.RangeMessage));
 
         Assert.Equal(0, await member.Process!.TerminateAsync());
     }
