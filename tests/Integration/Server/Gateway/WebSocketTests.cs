@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.WebSockets;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Gateway;
@@ -125,7 +126,7 @@ public sealed class WebSocketTests
         await socket.OpenAsync(server.ClientUrl, "watch");
         await socket.ExchangeAsync(WatchA);
 
-        var stopping = server.Application.StopAsync(Stop);
+        var stopping = server.Application.Services.GetRequiredService<GracefulStop>().RunAsync(server.Application);
 
         Assert.Equal((int)StatusCode.Unavailable, (int)(await socket.NextAsync())!["error"]!["grpc_code"]!);
         Assert.Null(await socket.NextAsync());
