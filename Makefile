@@ -124,7 +124,7 @@ soak: ## let clients come and go, and check that nothing in a member grows
 	@tests/Integration/Robustness/run.sh --minutes $(or $(MINUTES),60) --soak $(if $(LEAK),--leak)
 
 surroundings: ## say where real clients fare worse than with etcd or the last release
-## It tries outages, crashes and more, in about 6 minutes.
+## It tries outages, crashes and more, in about 13 minutes.
 ## BASE=commit and CANDIDATE=commit select the builds
 ## ONLY=fuse,outage- selects cases; UPDATE=1 updates docs/surroundings.md
 	@BASE='$(BASE)' CANDIDATE='$(CANDIDATE)' tests/Integration/Surroundings/run.sh $(if $(ONLY),--only '$(ONLY)') \
