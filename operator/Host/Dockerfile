@@ -22,7 +22,6 @@ COPY datastore/Client/ datastore/Client/
 COPY datastore/Consensus/ datastore/Consensus/
 COPY datastore/Metrics/ datastore/Metrics/
 COPY datastore/Protocol/ datastore/Protocol/
-COPY datastore/Server/Authentication/DeclaredRoles.cs datastore/Server/Authentication/
 COPY operator/ operator/
 # Reset the timestamps, so that the layer digest depends only on the file contents.
 RUN dotnet publish operator/Host -c Release -p:ForImage=true -p:UseKubeOpsPackage=${UseKubeOpsPackage} --no-restore --output /image/app \

@@ -110,6 +110,11 @@ public sealed class AuthState
     public bool HasOldPassword(AuthIdentity identity) =>
         identity.PasswordStamp != 0 && identity.AuthRevision < Revision && identity.PasswordStamp != FindPasswordStamp(identity.User);
 
+    /// <summary>Whether a user and all of its roles are the same as in an earlier state. Each change replaces its record.</summary>
+    public bool HasSameRecords(AuthState earlier, string user) =>
+        FindUser(user) is var record && ReferenceEquals(record, earlier.FindUser(user))
+        && (record is null || record.Roles.All(role => ReferenceEquals(FindRole(role), earlier.FindRole(role))));
+
     internal RoleRecord? FindRole(string name) => RoleRecords.GetValueOrDefault(name);
 
     /// <summary>

@@ -69,8 +69,12 @@ internal sealed class ArchiveService(
     }
 
     public override Task Follow(FollowRequest request, IServerStreamWriter<FollowResponse> responseStream, ServerCallContext context) =>
-        RunAsync(_feeds, context, call => new LogFeed(call, responseStream, () => callers.RequireRootAsync(call.Member, context), time)
-            .RunAsync(new LogIndex(request.StartIndex)));
+        RunAsync(_feeds, context, async call =>
+        {
+            await callers.KeepLoginAsync(call.Member, context);
+            var feed = new LogFeed(call, responseStream, () => callers.RequireRootAsync(call.Member, context), time);
+            await feed.RunAsync(new LogIndex(request.StartIndex));
+        });
 
     private static Task<StateHashes> HashAsync(ArchiveCall call, StoreView view, long revision) =>
         revision <= 0 ? call.HashAsync(view.HashState)

@@ -47,7 +47,8 @@ internal sealed class LogFeed(
                 confirmation = ConfirmAsync(ConfirmationInterval);
             }
 
-            commit = LogIndex.Max(commit, LogIndex.Max(confirmed.Index, _node.Status.Consensus.Commit));
+            // An entry is sent only once it is applied, because an earlier one may take the caller's access away.
+            commit = LogIndex.Max(commit, LogIndex.Max(confirmed.Index, _node.Status.Consensus.Applied));
             if (next <= commit || confirmed.UnixMs != 0)
             {
                 await SendAsync(next, commit, confirmed.UnixMs);

@@ -71,6 +71,29 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
         }
     }
 
+    /// <summary>Returns the login of a caller that has passed a check against the given state, so that later checks need no token.</summary>
+    /// <param name="identity">The result of <see cref="AuthenticateAsync(RunningMember, HttpContext)"/>.</param>
+    public LastingLogin CreateLastingLogin(RunningMember member, AuthIdentity? identity, AuthState auth, HttpContext context)
+    {
+        var needsAuthentication = !gate.Admits(auth: null, context);
+
+        // A certificate also counts while authentication is off, so that its streams continue when that is enabled.
+        if (FindToken(context) is null)
+            return new(FindCertified(member, context)?.User, PasswordStamp: 0, needsAuthentication);
+        if (identity is null)
+            return new(User: null, PasswordStamp: 0, needsAuthentication);
+        var stamp = identity.HasPasswordStamp ? identity.PasswordStamp : auth.FindPasswordStamp(identity.User);
+        return new(identity.User, stamp ?? 0, needsAuthentication);
+    }
+
+    /// <summary>Keeps a caller logged in for the rest of its call, even if its token expires.</summary>
+    /// <exception cref="RpcException">UNAUTHENTICATED: the token is invalid.</exception>
+    public async ValueTask KeepLoginAsync(RunningMember member, ServerCallContext context)
+    {
+        var identity = await AuthenticateAsync(member, context);
+        Call.Of(context).Login ??= CreateLastingLogin(member, identity, member.Node.Store.Auth, context.GetHttpContext());
+    }
+
     /// <summary>Returns the user whose account a call is charged to, or null. It never waits, and grants no access.</summary>
     public string? FindUser(RunningMember? member, HttpContext context)
     {
@@ -128,8 +151,9 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
 
     private async ValueTask<AuthIdentity?> ResolveAsync(RunningMember member, HttpContext context)
     {
-        var identity = await IdentifyAsync(member, context);
-        Call.Of(context).Caller.User = identity?.User;
+        var call = Call.Of(context);
+        var identity = call.Login is { } login ? login.Identify(member.Node.Store.Auth) : await IdentifyAsync(member, context);
+        call.Caller.User = identity?.User;
         if (member.Node.ClusterVersion < ClusterVersion.PasswordStamps && identity is not null)
         {
             // Other members may not know stamps, so only this one can refuse the signed token of a former password.

@@ -55,6 +55,9 @@ internal sealed class Call
     /// <summary>The stamp for the call's command, if the client uses a session.</summary>
     public SessionStamp? Session { get; set; }
 
+    /// <summary>If set, it identifies the caller in place of the call's token.</summary>
+    public LastingLogin? Login { get; set; }
+
     /// <summary>Null until it has been decoded, and for a stream of requests.</summary>
     public IMessage? Request { get; set; }
 

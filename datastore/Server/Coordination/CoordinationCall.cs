@@ -2,7 +2,6 @@
 
 using Google.Protobuf;
 using Grpc.Core;
-using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
 using Raft.Server.Authentication;
 using Raft.Server.Calls;
@@ -11,8 +10,6 @@ using Raft.Server.Lifecycle;
 using Raft.Server.Limits.Watches;
 using Raft.Server.Rpc;
 using Raft.Server.Services;
-using Raft.Server.Watching;
-using Raft.Serving.Watching;
 
 namespace Raft.Server.Coordination;
 
@@ -103,22 +100,21 @@ internal sealed class CoordinationCall(
     /// </summary>
     public KeyWatch Watch() => new(member, watches, context.GetHttpContext());
 
-    /// <summary>Returns a check that throws once a <see cref="DeclaredUser"/> can no longer read the range.</summary>
-    /// <exception cref="RpcException">The request was rejected.</exception>
-    public Task<Action> CreateAccessCheckAsync(RangeRequest range) => SendAsync<Action>(async () =>
+    /// <inheritdoc cref="CallerAuthenticator.KeepLoginAsync"/>
+    public Task KeepLoginAsync() => SendAsync(async () =>
     {
-        var identity = await callers.AuthenticateAsync(member, context);
-        var user = DeclaredUser.Find(member.Node.Store.Auth, identity?.User, context.GetHttpContext());
-        return () =>
-        {
-            var auth = member.Node.Store.Auth;
-            user?.ThrowIfLoggedOut(auth);
-            if (user?.CanRead(auth, WatchedRange.Create(range.Key, range.RangeEnd)) == false)
-            {
-                throw RpcErrors.Create(AuthError.PermissionDenied);
-            }
-        };
+        await callers.KeepLoginAsync(member, context);
+        return true;
     });
+
+    /// <summary>Checks that the caller may still read a range. Call <see cref="KeepLoginAsync"/> first.</summary>
+    /// <exception cref="RpcException">The caller has lost its access.</exception>
+    public void RequireReadable(RangeRequest range)
+    {
+        var auth = member.Node.Store.Auth;
+        var identity = Call.Of(context).Login!.Identify(auth);
+        RpcErrors.ThrowIfError(auth.CheckRead(identity, range.Key, range.RangeEnd));
+    }
 
     /// <summary>Creates a header for a revision that this member has applied.</summary>
     public ResponseHeader HeaderAt(long revision) => member.CompleteHeader(new ResponseHeader { Revision = revision });

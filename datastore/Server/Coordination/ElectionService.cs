@@ -66,10 +66,9 @@ internal sealed class ElectionService(CoordinationCalls calls, ResponseBudget re
         calls.RunAsync<LeaderResponse>(context, async call =>
         {
             var queue = new WaiterQueue(call, request.Name);
-            var checkAccess = await call.CreateAccessCheckAsync(queue.First);
             async Task SendAsync(ResponseHeader header, Protocol.Etcd.KeyValue leader)
             {
-                checkAccess();
+                call.RequireReadable(queue.First);
                 var (http, bytes) = (context.GetHttpContext(), leader.Value.Length);
                 var sending = responseStream.WriteAsync(new LeaderResponse { Header = header, Kv = leader }, call.Ended);
                 await responses.AwaitEventAsync(sending, http, bytes);
@@ -79,6 +78,7 @@ internal sealed class ElectionService(CoordinationCalls calls, ResponseBudget re
             while (true)
             {
                 var found = await call.ReadQueueAsync(queue.First);
+                await call.KeepLoginAsync();
                 call.ReportOpen();
                 var leader = found.Responses[0].ResponseRange.Kvs.FirstOrDefault();
                 if (leader is not null)

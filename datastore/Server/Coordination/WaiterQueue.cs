@@ -84,6 +84,7 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
         call.ReportOpen();
         try
         {
+            await call.KeepLoginAsync();
             while (true)
             {
                 var (header, exists, previousKey) = await ReadAsync(position);

@@ -19,6 +19,7 @@ internal static class MemberTasks
         var leadership = new LeadershipLog(logger);
         var tokens = new TokenClock(node.Store.Tokens, () => member.HasLeader, node.ReadBarrierAsync);
         tasks.Start("Catching up", member.Start.RunAsync);
+        tasks.Start("Announcing changes of access", member.AccessChanges.RunAsync);
         tasks.StartPeriodic("Checking the space", stop =>
         {
             member.Space.Check(stop);

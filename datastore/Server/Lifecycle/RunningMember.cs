@@ -56,6 +56,7 @@ internal sealed class RunningMember : IAsyncDisposable
             () => node.Members, command => node.ProposeAsync(command));
         Health = new MemberHealth(node, loop, transport, options.ElectionTimeout, _logger);
         Start = new StartProgress(node, () => IsWaitingForSpace || Space.IsFull, options, time, _logger);
+        AccessChanges = new AccessChanges(node.Store);
         Corruption = new CorruptionCheck(node, Actions, Hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
     }
 
@@ -79,6 +80,8 @@ internal sealed class RunningMember : IAsyncDisposable
     public MemberHealth Health { get; }
 
     public StartProgress Start { get; }
+
+    public AccessChanges AccessChanges { get; }
 
     public BackgroundTaskRunner Tasks { get; }
 

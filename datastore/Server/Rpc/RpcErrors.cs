@@ -62,6 +62,10 @@ internal static class RpcErrors
         + "authentication; use another member, or free its volume if that is full. If the cluster cannot recover, stop the member and "
         + "use 'raft-server snapshot salvage'"));
 
+    /// <summary>After UNAVAILABLE, etcd's client logs in again and resumes its watches. It would end them after UNAUTHENTICATED.</summary>
+    public static RpcException LogInAgain() => new(new Status(
+        StatusCode.Unavailable, "raftserver: authentication has been enabled, or the password has changed; log in again"));
+
     /// <summary>The error of a list whose member has been restarted with another store.</summary>
     public static RpcException StoreClosed() => new(new Status(StatusCode.Unavailable, "raftserver: this member has closed its store"));
 

@@ -55,6 +55,7 @@ internal sealed class WatchSession : IAsyncDisposable
         (_member, _options, _requests, _responses, _access) = (member, options, requests, responses, access);
         (_scheduler, _work, _accounting, _metrics) = (scheduler, scheduler.CreateSignal(), accounting, metrics);
         _stream = member.Node.Watches.OpenChannel(_work.Set, member.Fleet.Defer(_work.Release));
+        member.AccessChanges.Add(OnAccessChange);
     }
 
     /// <summary>
@@ -68,7 +69,6 @@ internal sealed class WatchSession : IAsyncDisposable
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var writing = WriteAsync(ended.Token);
         var reading = ReadAsync(ended.Token);
-        var announcing = _access.AnnounceChangesAsync(_work.Set, ended.Token);
         var first = await Task.WhenAny(writing, reading);
         if (first == writing || !reading.IsCompletedSuccessfully)
         {
@@ -76,8 +76,6 @@ internal sealed class WatchSession : IAsyncDisposable
         }
 
         await Task.WhenAll(writing, reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await ended.CancelAsync();
-        await announcing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first; // rethrow the original error rather than the other task's cancellation
         await writing;
         await reading;
@@ -85,8 +83,18 @@ internal sealed class WatchSession : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
+        _member.AccessChanges.Remove(OnAccessChange);
         _progress?.Dispose();
         return _scheduler.CallHubAsync(_stream.Dispose);
+    }
+
+    /// <summary>Each event is checked before it is sent. This wakes a stream without events, so that it ends too.</summary>
+    private void OnAccessChange()
+    {
+        if (_access.NeedsCheck())
+        {
+            _work.Set();
+        }
     }
 
     private async Task ReadAsync(CancellationToken cancellation)

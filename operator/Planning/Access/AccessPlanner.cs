@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Server.Authentication;
 
 using static Raft.Operator.Planning.Access.AccessStep;
 

@@ -2,7 +2,6 @@
 
 using System.Text.RegularExpressions;
 using Raft.Operator.Api;
-using Raft.Server.Authentication;
 using static Raft.Operator.Planning.Access.AccessPlanner;
 using static Raft.Operator.Planning.Access.AccessStep;
 

@@ -6,7 +6,6 @@ using Raft.Operator.Api;
 using Raft.Operator.Planning.Certificates;
 using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Reporting;
-using Raft.Server.Authentication;
 
 namespace Raft.Operator.Planning.Access;
 

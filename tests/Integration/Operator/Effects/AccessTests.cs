@@ -158,7 +158,7 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Changing_a_password_ends_the_watches_of_a_declared_user_but_not_of_others()
+    public async Task Changing_a_password_ends_only_the_watches_of_its_user()
     {
         (_user.Spec.Authentication, _passwords["app"]) = (RaftUserSpec.Password, "first");
         await ApplyAsync([_user], [_role]);
@@ -169,10 +169,8 @@ public sealed class AccessTests : IAsyncLifetime
 
         _passwords["app"] = "second";
         await ApplyAsync([_user], [_role]);
-        await _operator.Auth.UserChangePasswordAsync(new() { Name = "manual", Password = "second" }, Options);
-        await Session.ExecuteAsync(new AccessStep.RevokeRole("manual", "writers"));
 
-        Assert.Equal(StatusCode.Unauthenticated, (await Assert.ThrowsAsync<RpcException>(() => NextAsync(declared))).StatusCode);
+        Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => NextAsync(declared))).StatusCode);
         await PutAsync(_operator, "a/1");
         Assert.Single((await NextAsync(manual)).Events);
     }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-namespace Raft.Server.Authentication;
+namespace Raft.Operator.Planning.Access;
 
-/// <summary>The roles by which a member recognizes the users that the operator manages.</summary>
-/// <remarks>The operator's planner compiles this file too, because it must not depend on the server or its protocol.</remarks>
+/// <summary>The roles by which the operator recognizes the users that it manages.</summary>
 internal static class DeclaredRoles
 {
     /// <summary>Each declared user has one role with this prefix. No earlier or later user with the same name has that role.</summary>
