@@ -29,7 +29,8 @@ internal sealed class ElectionService(CoordinationCalls calls, ResponseBudget re
             var position = await queue.EnterAsync(await call.LeaseAsync(request.Lease), request.Value);
             if (position.Value != request.Value)
             {
-                await ProclaimAsync(call, position.Key, position.CreateRevision, position.Lease, request.Value);
+                var proclaimed = await ProclaimAsync(call, position.Key, position.CreateRevision, position.Lease, request.Value);
+                position = position with { ModRevision = proclaimed.Revision };
             }
 
             if (!position.IsFirst && await queue.WaitUntilFirstAsync(position) is null)

@@ -16,7 +16,14 @@ namespace Raft.Server.Coordination;
 /// <param name="IsFirst">Whether the queue was empty when the lease entered it.</param>
 /// <param name="Header">The header of the response from which the position was read.</param>
 internal sealed record WaiterPosition(
-    ByteString Key, long Lease, long CreateRevision, ByteString Value, bool IsFirst, ResponseHeader Header);
+    ByteString Key, long Lease, long CreateRevision, ByteString Value, bool IsFirst, ResponseHeader Header)
+{
+    /// <summary>The revision at which this call last wrote the key. A later one means that another call relies on the key.</summary>
+    public long ModRevision { get; init; } = Header.Revision;
+
+    /// <summary>Whether an earlier call with the same lease has created the key.</summary>
+    public bool IsInherited => CreateRevision != Header.Revision;
+}
 
 /// <summary>
 /// A queue of clients waiting for a lock or for leadership in an election. The queue consists of NAME/LEASE keys, ordered by create
@@ -47,16 +54,20 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
     public ValueTask AddToAsync(KeyWatch watch, long fromRevision) =>
         watch.AddAsync(_prefix, _prefixEnd, fromRevision, WatchCreateRequest.Types.FilterType.Nodelete);
 
-    /// <summary>Joins the back of the queue. A lease that is already in the queue keeps its position and its value.</summary>
+    /// <summary>
+    /// Joins the back of the queue. A lease that is already in the queue keeps its position and its value. Its key is written again, so
+    /// that the earlier call no longer deletes it.
+    /// </summary>
     public async Task<WaiterPosition> EnterAsync(long lease, ByteString value)
     {
         var key = Join(_prefix, FormatHexadecimal(lease));
         var first = new RequestOp { RequestRange = First };
+        var rewrite = new RequestOp { RequestPut = new PutRequest { Key = key, IgnoreValue = true, IgnoreLease = true } };
         var response = await call.TxnAsync(new TxnRequest
         {
             Compare = { CoordinationCall.IsCreatedAt(key, 0) },
             Success = { new RequestOp { RequestPut = new PutRequest { Key = key, Value = value, Lease = lease } }, first },
-            Failure = { new RequestOp { RequestRange = new RangeRequest { Key = key } }, first },
+            Failure = { new RequestOp { RequestRange = new RangeRequest { Key = key } }, first, rewrite },
         });
         call.HasJoined = true;
         var createRevision = response.Header.Revision;
@@ -101,10 +112,9 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
         }
         catch (Exception) when (call.IsCanceled)
         {
-            // A canceled wait throws OperationCanceledException, but a canceled read throws RpcException. Do not delay this write: a retry
-            // with the same lease reuses the key, and a late deletion would release its lock.
+            // A canceled wait throws OperationCanceledException, but a canceled read throws RpcException.
             call.BeginCleanup();
-            await LeaveAsync(position.Key, position.CreateRevision);
+            await AbandonAsync(position);
             throw;
         }
     }
@@ -115,6 +125,30 @@ internal sealed class WaiterQueue(CoordinationCall call, ByteString name)
         Compare = { CoordinationCall.IsCreatedAt(key, createRevision) },
         Success = { new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = key } } },
     });
+
+    /// <summary>
+    /// Leaves the queue after the client has canceled the call. This can come late, for example from a member that was paused, so it spares
+    /// a key that a repeated call has written since.
+    /// </summary>
+    private Task<TxnResponse> AbandonAsync(WaiterPosition position)
+    {
+        var isUnchanged = new Compare { Key = position.Key, Target = Compare.Types.CompareTarget.Mod, ModRevision = position.ModRevision };
+        var delete = new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = position.Key } };
+        if (!position.IsInherited)
+            return call.TxnAsync(new TxnRequest { Compare = { isUnchanged }, Success = { delete } });
+
+        // This call may have arrived after its own repetition, which holds the lock as soon as the key is first.
+        var isFirst = new Compare
+        {
+            Key = _prefix,
+            RangeEnd = _prefixEnd,
+            Target = Compare.Types.CompareTarget.Create,
+            Result = Compare.Types.CompareResult.Greater,
+            CreateRevision = position.CreateRevision - 1,
+        };
+        var deleteUnlessFirst = new RequestOp { RequestTxn = new TxnRequest { Compare = { isFirst }, Failure = { delete } } };
+        return call.TxnAsync(new TxnRequest { Compare = { isUnchanged }, Success = { deleteUnlessFirst } });
+    }
 
     /// <summary>Atomically checks whether the waiter's key still exists and finds its predecessor.</summary>
     private async Task<(ResponseHeader Header, bool Exists, ByteString? PreviousKey)> ReadAsync(WaiterPosition position)

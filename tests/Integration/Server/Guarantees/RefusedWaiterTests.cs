@@ -34,7 +34,7 @@ public sealed class RefusedWaiterTests
         foreach (var lease in ((long[])[1, 2, 3]).Except([own]))
             await client.Leases.LeaseRevokeAsync(new() { ID = lease });
         Assert.Equal(place.Key, await WaitAsync(own));
-        Assert.Equal([place], (await client.ListAllAsync()).Kvs);
+        Assert.Equal(place.CreateRevision, Assert.Single((await client.ListAllAsync()).Kvs).CreateRevision);
 
         async Task<ByteString> WaitAsync(long lease)
         {

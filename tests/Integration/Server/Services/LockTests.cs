@@ -105,6 +105,54 @@ public sealed class LockTests(EmptyCluster empty)
     }
 
     [Fact]
+    public async Task The_late_cleanup_of_an_abandoned_call_leaves_the_lock_with_its_repetition()
+    {
+        await using var cluster = await LocalCluster.StartAsync(3);
+        var leader = await cluster.WaitForLeaderAsync();
+        var paused = cluster.Members.First(member => member != leader);
+        var client = new Client(cluster, cluster.Members.IndexOf(leader));
+        var late = new Client(cluster, cluster.Members.IndexOf(paused));
+        await GrantAsync(client, 1, 2);
+        await client.LockAsync("my", 1);
+        await client.LockAsync("other", 1);
+        using var abandon = new CancellationTokenSource();
+        Task[] abandoned = [late.LockAsync("my", 2, abandon.Token), late.LockAsync("other", 2, abandon.Token)];
+        await LocalCluster.WaitUntilAsync("both calls wait", paused, async () =>
+            (await Scrape.ReadAsync(paused.MetricsUrl))["etcd_debugging_mvcc_watcher_total"] == 4);
+        await paused.Process!.SuspendAsync();
+        await abandon.CancelAsync();
+        await Assert.ThrowsAsync<RpcException>(() => Task.WhenAll(abandoned));
+
+        await client.Leases.LeaseRevokeAsync(new() { ID = 1 });
+        var held = await client.LockAsync("my", 2);
+        await paused.Process.ResumeAsync();
+
+        // The call that was not repeated shows when the cleanup has come.
+        await client.WaitForKeysAsync(0, "other/");
+        await paused.Process.TerminateAsync();
+        Assert.Single((await client.Kv.RangeAsync(new() { Key = held.Key })).Kvs);
+    }
+
+    [Fact]
+    public async Task Canceling_a_repeated_call_removes_it_from_the_queue()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var client = new Client(cluster, 0);
+        await GrantAsync(client, 1, 2);
+        await client.LockAsync("my", 1);
+        var earlier = await client.Kv.PutAsync(new() { Key = Bytes("my/2"), Lease = 2 });
+        using var cancellation = new CancellationTokenSource();
+        var repeated = client.LockAsync("my", 2, cancellation.Token);
+        await Until.TrueAsync("the call has its place", async () =>
+            (await client.Kv.RangeAsync(new() { Key = Bytes("my/2") })).Kvs[0].ModRevision > earlier.Header.Revision);
+
+        await cancellation.CancelAsync();
+
+        await Assert.ThrowsAsync<RpcException>(() => repeated);
+        await client.WaitForKeysAsync(1, "my/");
+    }
+
+    [Fact]
     public async Task Errors_match_etcd()
     {
         var cluster = await empty.GetAsync();
@@ -144,7 +192,7 @@ public sealed class LockTests(EmptyCluster empty)
         var held = await client.LockAsync("my", 1);
         var again = await client.LockAsync("my", 1);
         Assert.Equal("my/1", again.Key.ToStringUtf8());
-        Assert.Equal(held.Header.Revision, (await client.Kv.RangeAsync(new RangeRequest { Key = held.Key })).Kvs.Single().ModRevision);
+        Assert.Equal(held.Header.Revision, (await client.Kv.RangeAsync(new() { Key = held.Key })).Kvs.Single().CreateRevision);
     }
 
     [Fact]
