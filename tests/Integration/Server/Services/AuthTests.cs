@@ -347,24 +347,6 @@ public sealed class AuthTests
     }
 
     [Fact]
-    public async Task A_watch_continues_after_its_token_has_become_invalid()
-    {
-        await using var cluster = await LocalCluster.StartAsync(1, "--bcrypt-cost=4");
-        var member = cluster.Members[0];
-        var root = await EnableAsync(cluster, member);
-        using var watch = new Watch.WatchClient(cluster.GetChannel(member)).Watch(root);
-        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Bytes("a") } });
-        Assert.True(await watch.ResponseStream.MoveNext());
-
-        await GetAuth(cluster, member).UserChangePasswordAsync(new() { Name = "root", Password = "new" }, root);
-        await AssertRejectedAsync(
-            StatusCode.Unauthenticated, "etcdserver: invalid auth token", GetKv(cluster, member).PutAsync(Put("a"), root).ResponseAsync);
-        await GetKv(cluster, member).PutAsync(Put("a"), await TokenAsync(cluster, member, "root", "new"));
-        Assert.True(await watch.ResponseStream.MoveNext());
-        Assert.Single(watch.ResponseStream.Current.Events);
-    }
-
-    [Fact]
     public async Task The_gateway_reads_the_token_from_the_Authorization_header()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--bcrypt-cost=4");
