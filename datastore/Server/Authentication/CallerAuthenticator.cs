@@ -71,7 +71,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
         }
     }
 
-    /// <summary>Returns the login of a caller that has passed a check against the given state, so that later checks need no token.</summary>
+    /// <summary>Returns the login of a caller that has passed a check against the given state. Later checks need no token.</summary>
     /// <param name="identity">The result of <see cref="AuthenticateAsync(RunningMember, HttpContext)"/>.</param>
     public LastingLogin CreateLastingLogin(RunningMember member, AuthIdentity? identity, AuthState auth, HttpContext context)
     {

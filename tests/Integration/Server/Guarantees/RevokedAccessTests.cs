@@ -169,7 +169,7 @@ public sealed class RevokedAccessTests
             "Watch/Watch" => WatchAsync(),
             Json => WatchAsJsonAsync(),
             "Election/Observe" => ReadAllAsync(new Election.ElectionClient(_channel).Observe(new() { Name = Bytes("q") }, _caller)),
-            "Archive/Follow" => ReadAllAsync(new Archive.ArchiveClient(_channel).Follow(new() { StartIndex = 1 }, _caller)),
+            "Archive/Follow" => ReadAllAsync(new Archive.ArchiveClient(_channel).Follow(new() { StartIndex = 2 }, _caller)),
             "Lock/Lock" => WaitAsync(new Locking.LockClient(_channel).LockAsync(new() { Name = Bytes("q"), Lease = 2 }, _caller)),
             "Election/Campaign" =>
                 WaitAsync(new Election.ElectionClient(_channel).CampaignAsync(new() { Name = Bytes("q"), Lease = 2 }, _caller)),

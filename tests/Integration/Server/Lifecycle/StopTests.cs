@@ -35,11 +35,21 @@ public sealed class StopTests
             http.SendAsync(snapshot.To(member, "etcdserverpb.Maintenance/Snapshot"), HttpCompletionOption.ResponseHeadersRead, Stop),
         };
         await Task.WhenAll(list.IsHalfSent, snapshot.IsHalfSent);
+        await Until.TrueAsync("the member has both calls", async () =>
+        {
+            var metrics = await Scrape.ReadAsync(member.MetricsUrl);
+            var started = metrics.SeriesOf("grpc_server_started_total").Where(series => metrics[series] > 0).ToList();
+            return started.Exists(series => series.Contains("RangeStream", StringComparison.Ordinal))
+                && started.Exists(series => series.Contains("Snapshot", StringComparison.Ordinal));
+        });
         var port = new Uri(member.ClientUrl).Port;
         using var silent = new TcpClient("127.0.0.1", port);
         using var json = new TcpClient("127.0.0.1", port);
         await json.GetStream().WriteAsync(
-            Encoding.ASCII.GetBytes("POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{"), Stop);
+            Encoding.ASCII.GetBytes("POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\nExpect: 100-continue\r\n\r\n"), Stop);
+        using var reader = new StreamReader(json.GetStream());
+        Assert.StartsWith("HTTP/1.1 100", await reader.ReadLineAsync(Stop), StringComparison.Ordinal);
+        Assert.Equal("", await reader.ReadLineAsync(Stop));
 
         Assert.Equal(0, await member.Process!.TerminateAsync());
 
@@ -53,7 +63,6 @@ public sealed class StopTests
             }
         }
 
-        using var reader = new StreamReader(json.GetStream());
         Assert.StartsWith("HTTP/1.1 503", await reader.ReadLineAsync(Stop), StringComparison.Ordinal);
         Assert.DoesNotContain(" fail: ", member.Process.Output, StringComparison.Ordinal);
     }

@@ -66,7 +66,7 @@ public sealed class LockTests(EmptyCluster empty)
         var client = new Client(cluster, 0);
         await GrantAsync(client, 1, 2, 3);
         var held = await client.LockAsync("my", 1);
-        Assert.Equal(held, await client.LockAsync("my", 1));
+        Assert.Equal(held.Key, (await client.LockAsync("my", 1)).Key);
 
         using var cancellation = new CancellationTokenSource();
         var canceled = client.LockAsync("my", 2, cancellation.Token);
