@@ -45,7 +45,7 @@ internal static class BoundaryRequests
         new LeaseKeepAliveRequest { ID = Lease },
         new LeaseTimeToLiveRequest { ID = Lease },
         new LockRequest { Name = A, Lease = Lease },
-        Campaign,
+        new CampaignRequest { Name = B, Lease = Lease, Value = A },
         new ProclaimRequest { Leader = Leader, Value = B },
         new ResignRequest { Leader = Leader },
         new MemberAddRequest { PeerURLs = { "invalid, so that the cluster keeps its quorum" } },

@@ -17,15 +17,20 @@ internal sealed class CoordinationRequests(RandomChoices random)
 
     public IEnumerable<CallStep> Any() => random.Weighted<IEnumerable<CallStep>>(
         (2, () => [new(new LeaseGrantRequest { ID = random.Pick(Leases), TTL = 3000 })]),
-        (4, () => [new(Lock(Lease()))]),
+        (4, () => LockAnew(Lease())),
         (2, () => [new(new UnlockRequest { Key = Key("lock", Lease()) })]),
-        (4, () => [new(Campaign(Lease()))]),
+        (4, () => CampaignAnew(Lease())),
         (3, CampaignAndProclaim),
         (2, () => [new(new ProclaimRequest { Leader = Leader(Lease()), Value = KvRequests.Bytes("later") })]),
         (3, () => [new(new LeaderRequest { Name = KvRequests.Bytes($"election-{Lease()}") })]),
         (2, () => [new(new ResignRequest { Leader = Leader(Lease()) })]));
 
     private long Lease() => random.Percent(8) ? NoLease : random.Pick(Leases);
+
+    /// <summary>Unlike in etcd, a call whose key exists takes a revision, after which the servers could not be compared.</summary>
+    private static CallStep[] LockAnew(long lease) => [new(new UnlockRequest { Key = Key("lock", lease) }), new(Lock(lease))];
+
+    private CallStep[] CampaignAnew(long lease) => [new(new UnlockRequest { Key = Key("election", lease) }), new(Campaign(lease))];
 
     private static LockRequest Lock(long lease) => new() { Name = KvRequests.Bytes($"lock-{lease}"), Lease = lease };
 
@@ -37,8 +42,7 @@ internal sealed class CoordinationRequests(RandomChoices random)
         var lease = Lease();
         return
         [
-            new(new ResignRequest { Leader = Leader(lease) }),
-            new(Campaign(lease)),
+            .. CampaignAnew(lease),
             new(new ProclaimRequest { Leader = Leader(lease, revision: Placeholders.Revision(0)), Value = KvRequests.Bytes("said") }),
             new(new ResignRequest { Leader = Leader(lease, revision: Placeholders.Revision(-random.Below(3))) }),
         ];
