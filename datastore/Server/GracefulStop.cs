@@ -18,7 +18,7 @@ internal sealed class GracefulStop(
     {
         if (host.Failure is null && host.Running is { } member)
         {
-            // The member is no longer ready, but a Service or a load balancer sends it new clients until it has noticed that.
+            // The readiness checks now fail, but a Service or a load balancer sends new clients until it has noticed that.
             if (member.Start.HasCaughtUp && member.Node.Status.Consensus.Configuration.Voters.Count > 1)
                 await Task.Delay(options.ShutdownDelay, time);
 
