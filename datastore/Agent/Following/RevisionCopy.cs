@@ -105,7 +105,7 @@ internal sealed class RevisionCopy(SourceCluster source, StandbyCluster standby,
         if (changes.Revisions[^1].Revision <= position)
             return status;
 
-        await users.RequireProtectionAsync(status, stop);
+        await users.CatchUpAsync(status, stop);
         await leases.AddToAsync(changes, stop);
         status = await standby.ApplyAsync(status, changes, stop);
         leases.NoteApplied(changes);

@@ -48,12 +48,17 @@ internal sealed class UserSync(SourceCluster source, SourceUsers sourceUsers, St
         }
     }
 
-    /// <summary>Keeps protected keys out of an open standby. Call it after revisions have arrived, and before they are applied.</summary>
-    public async Task RequireProtectionAsync(StandbyStatus status, CancellationToken stop)
+    /// <summary>
+    /// Keeps keys from callers who had no access in the source when the keys were written. Call it after revisions have arrived, and before
+    /// they are applied.
+    /// </summary>
+    public async Task CatchUpAsync(StandbyStatus status, CancellationToken stop)
     {
-        if (_isProtected || (_isProtected = await IsEnabledAsync(new(standby.Members, stop))))
-            return;
-        if (await sourceUsers.IsEnabledAsync(stop))
+        var known = UsersVersion.Decode(findings.Report.UsersVersion);
+        var isCurrent = known.IsEnabled
+            ? _isProtected && await sourceUsers.ReadVersionAsync(known, stop) == known
+            : !await sourceUsers.IsEnabledAsync(stop);
+        if (!isCurrent)
             await RunAsync(status, isFinal: false, stop);
     }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Grpc.Core;
 using Raft.Agent.Members;
 using Raft.Agent.Tests.Harness;
 using Raft.Processes;
@@ -74,6 +75,25 @@ public sealed class AccessTests
     {
         await using var pair = new StandbyPair(isEtcd);
         await AssertProtectedAsync(pair, isEtcd);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_key_that_is_written_right_after_a_role_is_revoked_is_never_readable_with_it_in_the_standby(bool isEtcd)
+    {
+        await using var pair = new StandbyPair(isEtcd);
+        await pair.StartSourceAsync();
+        await pair.EnableAuthenticationAsync();
+        await pair.FollowAsync();
+        var revoked = pair.Connect(pair.Standby.Cluster, ("patroni", "secret"));
+        await ListAsync(revoked);
+
+        await new Auth.AuthClient(pair.SourceCalls).UserRevokeRoleAsync(new() { Name = "patroni", Role = "root" });
+        var revision = await PutAsync(pair.SourceCalls, "protected");
+        await pair.WaitAsync("the write is copied", status => status.Header.Revision == revision);
+
+        Assert.Equal(StatusCode.PermissionDenied, (await Assert.ThrowsAsync<RpcException>(() => ListAsync(revoked))).StatusCode);
     }
 
     internal static async Task AssertProtectedAsync(StandbyPair pair, bool isEtcd)
