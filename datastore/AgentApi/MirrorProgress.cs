@@ -25,6 +25,6 @@ public sealed record MirrorProgress(MirrorState State)
     /// <summary>The first <see cref="UsersMax"/> users that the cutover has copied. Their passwords must be set again.</summary>
     public IReadOnlyList<string> UsersWithoutPassword { get; init; } = [];
 
-    /// <summary>Describes data that the cutover did not copy, and the need to enable authentication.</summary>
+    /// <summary>The reason why the cutover waits. Afterwards, data that it did not copy, and the need to enable authentication.</summary>
     public string? Warning { get; init; }
 }

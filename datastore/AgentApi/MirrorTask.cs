@@ -23,4 +23,7 @@ public sealed record MirrorTask(MemberAccess Source, MemberAccess Target) : Agen
     /// agent with this value, so the agent does not need an endpoint for commands.
     /// </summary>
     public bool Cutover { get; init; }
+
+    /// <summary>Whether the source stays in use, so that the cutover does not wait for its writers to stop.</summary>
+    public bool IsCopy { get; init; }
 }

@@ -14,7 +14,8 @@ namespace Raft.Agent.Members;
 /// Copies users, roles and permissions. Idempotent. It does not enable authentication, because etcd does not expose password hashes, so the
 /// copied users cannot log in with their passwords.
 /// </summary>
-internal sealed class AuthCopy(ClusterCalls source, ClusterCalls target)
+/// <param name="prefix">If it is not empty, only root, the roles that overlap it, and their users are copied.</param>
+internal sealed class AuthCopy(ClusterCalls source, ClusterCalls target, string prefix = "")
 {
     /// <returns>False if the mirror lacks the root role in one of the clusters.</returns>
     public async Task<bool> TryRunAsync()
@@ -61,18 +62,25 @@ internal sealed class AuthCopy(ClusterCalls source, ClusterCalls target)
     /// <param name="keptUsers">Users of the target that remain as they are.</param>
     public async Task CopyAsync(bool removes, IReadOnlyList<string> keptUsers)
     {
-        var (roles, ownRoles) = (await ListRolesAsync(source), await ListRolesAsync(target));
-        foreach (var role in roles)
-            await CopyRoleAsync(role, exists: ownRoles.Contains(role), removes);
+        var (roles, ownRoles) = (await ReadRolesAsync(), await ListRolesAsync(target));
+        foreach (var (role, permissions) in roles)
+            await CopyRoleAsync(role, permissions, exists: ownRoles.Contains(role), removes);
         var (users, ownUsers) = (await ListUsersAsync(source), await ListUsersAsync(target));
         foreach (var user in users.Except(keptUsers))
-            await CopyUserAsync(user, exists: ownUsers.Contains(user), removes);
+        {
+            IList<string> granted = (await source.Auth.UserGetAsync(new() { Name = user }, source.Options)).Roles;
+            if (prefix.Length > 0)
+                granted = [.. granted.Where(role => role == AuthState.Root || roles.ContainsKey(role))];
+            if (prefix.Length == 0 || granted.Count > 0 || user == AuthState.Root)
+                await CopyUserAsync(user, granted, exists: ownUsers.Contains(user), removes);
+        }
+
         if (!removes)
             return;
 
         foreach (var user in ownUsers.Except(users).Except([.. keptUsers, AuthState.Root]))
             await target.Auth.UserDeleteAsync(new() { Name = user }, target.Options);
-        foreach (var role in ownRoles.Except(roles).Except([AuthState.Root]))
+        foreach (var role in ownRoles.Except(roles.Keys).Except([AuthState.Root]))
             await target.Auth.RoleDeleteAsync(new() { Role = role }, target.Options);
     }
 
@@ -82,16 +90,37 @@ internal sealed class AuthCopy(ClusterCalls source, ClusterCalls target)
     private static async Task<HashSet<string>> ListUsersAsync(ClusterCalls cluster) =>
         [.. (await cluster.Auth.UserListAsync(new(), cluster.Options)).Users];
 
-    private async Task CopyRoleAsync(string role, bool exists, bool removes)
+    private static async Task<IList<Permission>> ReadPermissionsAsync(ClusterCalls cluster, string role)
+    {
+        var permissions = (await cluster.Auth.RoleGetAsync(new() { Role = role }, cluster.Options)).Perm;
+
+        // Some etcd versions use the empty key as the start of the entire keyspace, but RoleGrantPermission rejects an empty key.
+        foreach (var permission in permissions.Where(static permission => permission.Key.IsEmpty))
+            permission.Key = KeyInterval.All.Start;
+        return permissions;
+    }
+
+    /// <summary>Returns the source's roles that must be copied, with their permissions.</summary>
+    private async Task<Dictionary<string, IList<Permission>>> ReadRolesAsync()
+    {
+        var range = KeyInterval.FromPrefix(prefix);
+        Dictionary<string, IList<Permission>> roles = [];
+        foreach (var role in await ListRolesAsync(source))
+        {
+            var permissions = await ReadPermissionsAsync(source, role);
+            var overlaps = permissions.Any(permission => range.Overlaps(new(permission.Key, permission.RangeEnd)));
+            if (prefix.Length == 0 || role == AuthState.Root || overlaps)
+                roles.Add(role, permissions);
+        }
+
+        return roles;
+    }
+
+    private async Task CopyRoleAsync(string role, IList<Permission> wanted, bool exists, bool removes)
     {
         if (!exists)
             await IgnoreExistingAsync(target.Auth.RoleAddAsync(new() { Name = role }, target.Options));
-        var wanted = (await source.Auth.RoleGetAsync(new() { Role = role }, source.Options)).Perm;
-        var own = (await target.Auth.RoleGetAsync(new() { Role = role }, target.Options)).Perm;
-
-        // Some etcd versions use the empty key as the start of the entire keyspace, but RoleGrantPermission rejects an empty key.
-        foreach (var permission in wanted.Concat(own).Where(static permission => permission.Key.IsEmpty))
-            permission.Key = KeyInterval.All.Start;
+        var own = await ReadPermissionsAsync(target, role);
         foreach (var permission in wanted.Except(own))
             await target.Auth.RoleGrantPermissionAsync(new() { Name = role, Perm = permission }, target.Options);
         foreach (var (key, end) in own.Select(RangeOf).Except(wanted.Select(RangeOf)).Where(_ => removes))
@@ -100,13 +129,12 @@ internal sealed class AuthCopy(ClusterCalls source, ClusterCalls target)
         static (ByteString, ByteString) RangeOf(Permission permission) => (permission.Key, permission.RangeEnd);
     }
 
-    private async Task CopyUserAsync(string user, bool exists, bool removes)
+    private async Task CopyUserAsync(string user, IList<string> wanted, bool exists, bool removes)
     {
         // A user that is created without a password can never be given one, so set a random password.
         var request = new AuthUserAddRequest { Name = user, Password = RandomNumberGenerator.GetHexString(64) };
         if (!exists)
             await IgnoreExistingAsync(target.Auth.UserAddAsync(request, target.Options));
-        var wanted = (await source.Auth.UserGetAsync(new() { Name = user }, source.Options)).Roles;
         var own = (await target.Auth.UserGetAsync(new() { Name = user }, target.Options)).Roles;
         foreach (var role in wanted.Except(own))
             await target.Auth.UserGrantRoleAsync(new() { User = user, Role = role }, target.Options);

@@ -3,13 +3,12 @@
 using Raft.Client.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Pair = Raft.Protocol.Etcd.KeyValue;
 
 namespace Raft.Agent.Mirroring;
 
 /// <summary>Passes the revisions from a watch to the writer.</summary>
-/// <param name="onChange">Receives each changed key. A deleted one has no lease.</param>
-internal sealed class ChangeFollower(RevisionWatch watch, MirrorWriter writer, Action<Pair>? onChange)
+/// <param name="onChange">Receives each change. A deleted key has no lease.</param>
+internal sealed class ChangeFollower(RevisionWatch watch, MirrorWriter writer, Action<Event>? onChange)
 {
     private readonly long _applied = writer.Checkpoint.Revision;
 
@@ -50,7 +49,7 @@ internal sealed class ChangeFollower(RevisionWatch watch, MirrorWriter writer, A
         List<RequestOp> writes = [];
         foreach (var change in revision.Changes.Where(static change => change.Kv.Key != MirrorCheckpoint.Key))
         {
-            onChange?.Invoke(change.Kv);
+            onChange?.Invoke(change);
             writes.Add(change.Type == Event.Types.EventType.Delete
                 ? MirrorWriter.Delete(change.Kv.Key)
                 : MirrorWriter.Put(change.Kv.Key, change.Kv.Value));

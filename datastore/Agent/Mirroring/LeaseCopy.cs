@@ -20,6 +20,8 @@ internal sealed class LeaseCopy(ClusterCalls source, ClusterCalls target)
     private readonly Dictionary<ByteString, long> _leaseOfKey = [];
     private readonly List<long> _listed = [];
 
+    public bool HasLease(ByteString key) => _leaseOfKey.ContainsKey(key);
+
     /// <summary>Records the latest state of a key.</summary>
     public void SetKey(Pair pair)
     {

@@ -5,7 +5,6 @@ using Raft.AgentApi;
 using Raft.Client;
 using Raft.Client.Reading;
 using Raft.Protocol.Etcd;
-using Pair = Raft.Protocol.Etcd.KeyValue;
 
 namespace Raft.Agent.Mirroring;
 
@@ -30,9 +29,8 @@ internal sealed class MirrorAttempt(
         for (; ; needsCopy = true)
         {
             var revision = (await ReadSourceAsync(writer.Checkpoint, cancellationToken)).Revision;
-            var leases = task.Cutover ? new LeaseCopy(source, target) : null;
-            if (await FollowAsync(writer, needsCopy ? revision : null, leases, cancellationToken))
-                return await CutOverAsync(writer, leases!, cancellationToken);
+            if (await FollowAsync(writer, needsCopy ? revision : null, cancellationToken) is { } cutover)
+                return await CompleteAsync(writer, cutover);
 
             logger.LogWarning("The source has compacted revision {Revision}; comparing all keys again", writer.Checkpoint.Revision);
         }
@@ -62,13 +60,13 @@ internal sealed class MirrorAttempt(
                 + "new cluster.");
     }
 
-    /// <summary>Returns true once the target is ready for the cutover, and false if a compaction has overtaken the watch.</summary>
+    /// <summary>Returns the cutover once only its last step remains, and null if a compaction has overtaken the watch.</summary>
     /// <param name="copyFrom">The source's revision, if all keys must be compared.</param>
     /// <remarks>
     /// The cutover compares all keys once more, so that the result does not depend on the earlier watch. In older versions of etcd, a
     /// progress notification can overtake events.
     /// </remarks>
-    private async Task<bool> FollowAsync(MirrorWriter writer, long? copyFrom, LeaseCopy? leases, CancellationToken cancellationToken)
+    private async Task<Cutover?> FollowAsync(MirrorWriter writer, long? copyFrom, CancellationToken cancellationToken)
     {
         if (copyFrom is { } revision)
         {
@@ -77,50 +75,46 @@ internal sealed class MirrorAttempt(
             report(GetProgress(writer.Checkpoint, revision));
         }
 
-        Action<Pair>? onPair = leases is null ? null : leases.SetKey;
+        var leases = new LeaseCopy(source, target);
+        var late = new LateWrites(leases, members.Time);
 
         // A copy needs no history, and starts at the current revision: etcd takes up to 100 ms to serve a watch of earlier revisions, and
         // a compaction can overtake it meanwhile. Otherwise, the watch starts as it resumes, at the last applied revision.
         var from = writer.Checkpoint.IsCopied ? writer.Checkpoint.Revision : 0;
         await using var watch = new RevisionWatch(members, _range, from, ReportAsync, cancellationToken) { Retry = WatchRetry };
-        var changes = new ChangeFollower(watch, writer, onPair);
+        var changes = new ChangeFollower(watch, writer, task.Cutover ? late.Add : null);
         if (copyFrom is not null)
         {
-            if (!await new KeyCopy(source, target, writer, changes).RunAsync(_range, onPair))
-                return false;
+            if (!await new KeyCopy(source, target, writer, changes).RunAsync(_range, task.Cutover ? leases.SetKey : null))
+                return null;
             await writer.CommitAsync(writer.Checkpoint with { Prefix = _prefix, IsCopied = true });
         }
 
-        return task.Cutover || await changes.FollowAsync(until: null);
+        if (!task.Cutover)
+        {
+            await changes.FollowAsync(until: null);
+            return null;
+        }
+
+        logger.LogInformation("Cutting over at revision {Revision}", writer.Checkpoint.Revision);
+        report(GetProgress(writer.Checkpoint, writer.Checkpoint.Revision));
+        var users = new AuthCopy(source, target, _prefix);
+        var cutover = new Cutover(
+            task, users, leases, late, writer, async () => (await ReportAsync(cancellationToken)).Revision, members.Time);
+        return await cutover.RunAsync(changes, cancellationToken) ? cutover : null;
 
         async Task<ResponseHeader> ReportAsync(CancellationToken stop)
         {
             var header = await ReadSourceAsync(writer.Checkpoint, stop);
-            report(GetProgress(writer.Checkpoint, header.Revision));
+            var warning = late.HaveStopped || task.IsCopy ? null : "The cutover waits until all writers of the source have stopped.";
+            report(GetProgress(writer.Checkpoint, header.Revision) with { Warning = warning });
             return header;
         }
     }
 
-    private async Task<MirrorProgress> CutOverAsync(MirrorWriter writer, LeaseCopy leases, CancellationToken cancellationToken)
+    private async Task<MirrorProgress> CompleteAsync(MirrorWriter writer, Cutover cutover)
     {
-        var revision = writer.Checkpoint.Revision;
-        logger.LogInformation("Cutting over at revision {Revision}", revision);
-        report(GetProgress(writer.Checkpoint, revision));
-
-        var warnings = new List<string>();
-        if (!await new AuthCopy(source, target).TryRunAsync())
-            warnings.Add("Users and roles were not copied, because the mirror lacks the root role. Create them and enable authentication.");
-        else if (_prefix.Length == 0)
-            await leases.AddLeasesWithoutKeysAsync();
-
-        await writer.CommitAsync(writer.Checkpoint with { IsFinishing = true });
-        if (await leases.RunAsync(writer) is > 0 and var deleted)
-            warnings.Add($"Leases ended in the source during the cutover; number of deleted keys: {deleted}.");
-        var latest = (await ReadSourceAsync(writer.Checkpoint, cancellationToken)).Revision;
-        if (latest > revision)
-            warnings.Add($"The source changed during the cutover; its revisions {revision + 1} to {latest} were not copied.");
-
-        var result = await DescribeResultAsync(GetProgress(writer.Checkpoint, latest), warnings);
+        var result = await DescribeResultAsync(GetProgress(writer.Checkpoint, cutover.SourceRevision), cutover.Warnings);
         if (result.Warning is { } warning)
             logger.LogWarning("Completing the cutover with a warning: {Warning}", warning);
         await writer.CompleteAsync();

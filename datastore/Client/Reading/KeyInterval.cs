@@ -26,7 +26,11 @@ public sealed record KeyInterval(ByteString Start, ByteString End)
         return new(ByteString.CopyFromUtf8(prefix), ByteString.CopyFrom(end));
     }
 
+    public bool Overlaps(KeyInterval other) => EndsAfter(other.Start) && other.EndsAfter(Start);
+
     /// <summary>Returns the cluster ID and the current revision from a linearizable read, which needs access only to this range.</summary>
     public async Task<ResponseHeader> ReadHeaderAsync(CallInvoker cluster, CallOptions options) =>
         (await new KV.KVClient(cluster).RangeAsync(new() { Key = Start, CountOnly = true }, options)).Header;
+
+    private bool EndsAfter(ByteString key) => End == All.End || key.Span.SequenceCompareTo((End.IsEmpty ? After(Start) : End).Span) < 0;
 }

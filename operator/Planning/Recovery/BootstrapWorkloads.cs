@@ -53,6 +53,7 @@ internal static class BootstrapWorkloads
             SourceUserDirectory = user is null ? null : AgentMounts.Secret(user),
             Prefix = etcd.Prefix,
             Cutover = IsCutoverRequested(cluster),
+            IsCopy = cluster.Spec.Bootstrap?.Etcd?.Mode == EtcdBootstrapSpec.Copy,
         };
         return new AgentWorkload(cluster, ClusterNames.Of(cluster).MirrorDeployment, task)
         {

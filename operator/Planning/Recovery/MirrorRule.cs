@@ -34,7 +34,7 @@ internal static class MirrorRule
         view.Status.Mirroring == true ? new Step.Wait(Describe(view), RequeueIntervals.Short) : null;
 
     public static string Describe(ClusterView view) => BootstrapWorkloads.IsCutoverRequested(view.Desired.Cluster)
-        ? "copying the data from etcd up to its current revision"
+        ? view.Observation.Bootstrap.Progress?.Mirror?.Warning ?? "copying the data from etcd up to its current revision"
         : $"mirroring etcd; to complete the migration, stop its writers and annotate the RaftCluster with {Labels.Cutover}=true";
 
     public static AgentProblem? FindProblem(ClusterView view) => view.Observation.Bootstrap switch

@@ -96,7 +96,7 @@ public sealed class MirrorTests
         await clusters.FillAsync(1_000);
         await new Lease.LeaseClient(clusters.SourceCalls).LeaseGrantAsync(new() { ID = 7, TTL = 3600 });
         var pages = 0;
-        var source = clusters.SourceCalls.Intercept(new BeforeEachPage(async () =>
+        var source = clusters.SourceCalls.Intercept(new Before(IsLaterPage, async () =>
         {
             // One key of each kind has been copied already, and one has not.
             var (revision, suffix) = (await clusters.PutAsync(["key/0", "key/999"], $"{pages}", lease: 7 * (pages % 2)), $"{pages++}");
@@ -220,7 +220,7 @@ public sealed class MirrorTests
     }
 
     [Fact]
-    public async Task Reports_changes_to_the_source_during_the_cutover()
+    public async Task A_copy_reports_changes_to_the_source_during_its_cutover()
     {
         await using var clusters = new MirroredClusters();
         await clusters.StartAsync();
@@ -228,10 +228,11 @@ public sealed class MirrorTests
         await leases.LeaseGrantAsync(new() { ID = 7, TTL = 3600 });
         await clusters.PutAsync(["leased"], lease: 7);
         var attempt = new MirrorAttempt(
-            clusters.Cutover, clusters.SourceMembers, new(clusters.SourceCalls, Stop), new(clusters.TargetCalls, Stop),
+            clusters.Cutover with { IsCopy = true }, clusters.SourceMembers, new(clusters.SourceCalls, Stop),
+            new(clusters.TargetCalls, Stop),
             progress =>
             {
-                if (progress.AppliedRevision > 0)
+                if (progress is { AppliedRevision: > 0, SourceRevision: 2 })
                     leases.LeaseRevoke(new() { ID = 7 });
             },
             NullLogger.Instance);
@@ -241,6 +242,63 @@ public sealed class MirrorTests
         Assert.Equal((2, 3), (result.AppliedRevision, result.SourceRevision));
         Assert.Matches("deleted keys: 1.*revisions 3 to 3 were not copied", result.Warning);
         await clusters.AssertEqualAsync();
+    }
+
+    [Theory]
+    [InlineData("put", true)]
+    [InlineData("delete", true)]
+    [InlineData("lease", false)]
+    [InlineData("other tenant", false)]
+    public async Task A_cutover_copies_a_write_that_arrives_with_its_leases_and_waits_for_more(string change, bool waits)
+    {
+        await using var clusters = new MirroredClusters();
+        await clusters.StartAsync();
+        var leases = new Lease.LeaseClient(clusters.SourceCalls);
+        await leases.LeaseGrantAsync(new() { ID = 7, TTL = 3600 });
+        await clusters.PutAsync(["app/leased"], lease: 7);
+        await clusters.PutAsync(["app/plain"]);
+        var late = new Lazy<Task>(() => change switch
+        {
+            "put" => clusters.PutAsync(["app/late"], lease: 7),
+            "delete" => clusters.SourceKeys.DeleteRangeAsync(new() { Key = Bytes("app/plain") }).ResponseAsync,
+            "lease" => leases.LeaseRevokeAsync(new() { ID = 7 }).ResponseAsync,
+            _ => clusters.PutAsync(["other"]),
+        });
+        var target = clusters.TargetCalls.Intercept(new Before(request => request is LeaseGrantRequest, () => late.Value));
+        var hasWaited = false;
+
+        await new MirrorAttempt(
+            clusters.Cutover with { Prefix = "app/" }, clusters.SourceMembers, new(clusters.SourceCalls, Stop), new(target, Stop),
+            progress => hasWaited |= progress.Warning is not null, NullLogger.Instance).RunAsync(Stop);
+
+        Assert.Equal(await ListAsync(clusters.SourceKeys, end: "b"), await ListAsync(clusters.TargetKeys));
+        Assert.Equal((true, waits), (late.IsValueCreated, hasWaited));
+    }
+
+    [Fact]
+    public async Task With_a_prefix_only_root_and_the_roles_that_overlap_it_are_copied_with_their_users()
+    {
+        await using var clusters = new MirroredClusters();
+        await clusters.StartAsync();
+        await AddUsersAsync(clusters);
+        var auth = new Auth.AuthClient(clusters.SourceCalls);
+        (string Name, string Key, string End)[] roles =
+            [("before", "a", "app/"), ("after", "app0", "\0"), ("key", "app/", ""), ("open", "a", "\0"), ("other key", "app", "")];
+        foreach (var (name, key, end) in roles)
+        {
+            await auth.RoleAddAsync(new() { Name = name });
+            await auth.RoleGrantPermissionAsync(new() { Name = name, Perm = new() { Key = Bytes(key), RangeEnd = Bytes(end) } });
+            await auth.UserAddAsync(new() { Name = name, Password = "secret" });
+            await auth.UserGrantRoleAsync(new() { User = name, Role = name });
+            await auth.UserGrantRoleAsync(new() { User = "app", Role = name });
+        }
+
+        var result = await RunningMirror.CompleteAsync(clusters.Cutover with { Prefix = "app/" });
+
+        var copy = new Auth.AuthClient(clusters.TargetCalls);
+        Assert.Equal(["app", "key", "open", "root"], result.UsersWithoutPassword);
+        Assert.Equal(["app", "key", "open", "root"], (await copy.RoleListAsync(new())).Roles);
+        Assert.Equal(["app", "key", "open"], (await copy.UserGetAsync(new() { Name = "app" })).Roles);
     }
 
     /// <summary>Writes 500 puts per second. Each transaction has a unique value.</summary>
@@ -285,14 +343,17 @@ public sealed class MirrorTests
         await auth.RoleGrantPermissionAsync(new() { Name = "app", Perm = new() { Key = Bytes("app/"), RangeEnd = Bytes("app0") } });
     }
 
-    /// <summary>Runs an action before each page but the first, when the mirror's watch is running.</summary>
-    private sealed class BeforeEachPage(Func<Task> runAsync) : Interceptor
+    /// <summary>Matches each page but the first, when the mirror's watch is running.</summary>
+    private static bool IsLaterPage(object request) => request is RangeRequest { Limit: > 0, Key.Length: > 1 };
+
+    /// <summary>Runs an action before each request that matches.</summary>
+    private sealed class Before(Func<object, bool> matches, Func<Task> runAsync) : Interceptor
     {
         public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
             TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
             AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
         {
-            if (request is RangeRequest { Limit: > 0, Key.Length: > 1 })
+            if (matches(request))
                 runAsync().GetAwaiter().GetResult();
             return continuation(request, context);
         }
