@@ -244,6 +244,10 @@ public sealed class StoreView : IDisposable
     /// <summary>Enumerates the keys attached to a lease, sorted. The view must stay open during the enumeration.</summary>
     public IEnumerable<byte[]> LeaseKeys(long id) => LeaseTable.Keys(Reader, id);
 
+    /// <inheritdoc cref="LeaseAccess.CheckRenewal"/>
+    public StoreError? CheckRenewal(AuthIdentity renewer, long lease) =>
+        Auth.IsEnabled ? LeaseAccess.CheckRenewal(Auth, renewer, Reader, lease) : null;
+
     /// <summary>Returns a value that was stored with <see cref="StoreTransaction.PutNodeValue"/>, or null.</summary>
     public byte[]? GetNodeValue(ReadOnlySpan<byte> name) => _committed.Ordered.Get(KeyLayout.NodeKey(name));
 

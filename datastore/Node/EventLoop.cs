@@ -87,7 +87,7 @@ internal sealed class EventLoop
         _leaderProbe = new LeaderProbe(options.Consensus, Consensus, ports.Forwarder);
         Versions = new VersionAgreement(options, ports.Forwarder, Membership, Reads, Proposals, () => ClusterVersion);
         _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock, ports, Inbox, _halt, Space, _applier.Record.Last.Index);
-        Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, _halt);
+        Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, Store, _halt);
         LeaseHandover = new LeaseHandover(ports.Forwarder, Inbox, Reads, _leaseExpiry, _applier);
         CommitBatching = new CommitBatching(Consensus, () => ports.Wake(false));
         HistoryCompaction = new HistoryCompaction(options, ports, Store, Inbox, _applyQueue, _halt);

@@ -185,9 +185,11 @@ public sealed class Node
     }
 
     /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist.</summary>
+    /// <param name="renewer">The caller, or null to check no permissions.</param>
     /// <exception cref="RequestRejectedException">No leader responded in time.</exception>
-    public async Task<LeaseKeepAliveResponse> RenewLeaseAsync(LeaseKeepAliveRequest request) =>
-        (await _loop.Leases.SendAsync(new() { LeaseKeepAlive = request }).ConfigureAwait(false)).LeaseKeepAlive;
+    /// <exception cref="CommandRejectedException">The caller may not renew the lease.</exception>
+    public async Task<LeaseKeepAliveResponse> RenewLeaseAsync(LeaseKeepAliveRequest request, AuthIdentity? renewer = null) =>
+        (await _loop.Leases.SendAsync(new() { LeaseKeepAlive = request, Renewer = renewer }).ConfigureAwait(false)).LeaseKeepAlive;
 
     /// <summary>Returns the remaining lease TTL in seconds, or -1 if the lease does not exist. The response contains no keys.</summary>
     /// <exception cref="RequestRejectedException">No leader responded in time.</exception>

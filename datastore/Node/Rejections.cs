@@ -14,7 +14,7 @@ public sealed class RequestRejectedException(NodeError error, bool isDefiniteErr
     public bool IsDefiniteError => isDefiniteError;
 }
 
-/// <summary>Thrown when the leader's state machine rejects a forwarded command.</summary>
+/// <summary>Thrown when the leader's state machine rejects a forwarded command or a renewal.</summary>
 public sealed class CommandRejectedException(StoreError error) : Exception(error.Message)
 {
     public StoreError Error => error;

@@ -53,8 +53,11 @@ public static class ClusterVersion
     /// <summary>The first version in which the files of the store can contain range deletions.</summary>
     public const uint RangeDeletions = 9;
 
+    /// <summary>The first version in which all members check renewals, and issue tokens that can be verified without a table.</summary>
+    public const uint CheckedRenewals = 10;
+
     /// <summary>The highest version that this software supports.</summary>
-    public const uint Latest = 9;
+    public const uint Latest = 10;
 
     /// <summary>Returns the lowest version whose members understand the operation and all fields of a command.</summary>
     public static uint RequiredBy(Command command) => command.OperationCase switch

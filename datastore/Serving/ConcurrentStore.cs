@@ -117,6 +117,16 @@ public sealed class ConcurrentStore : IDisposable
     /// <summary>The disk space that commits have taken since startup, whether or not it has been reclaimed.</summary>
     public long WrittenBytes => Volatile.Read(ref _writtenBytes);
 
+    /// <summary>Returns the caller that a token identifies, or null. See <see cref="TokenTable.FindUser"/>.</summary>
+    public AuthIdentity? FindIdentity(string token, TimeSpan ttl)
+    {
+        // Read the users before the token. If the password changes in between, the request is rejected because its stamp is stale.
+        var auth = Auth;
+        return Tokens.FindUser(token, ttl) is not { } user ? null
+            : auth.FindPasswordStamp(user) is { } stamp ? new() { User = user, AuthRevision = auth.Revision, PasswordStamp = stamp }
+            : new() { User = user, AuthRevision = auth.Revision };
+    }
+
     /// <inheritdoc cref="KeyValueStore.Begin"/>
     public StoreTransaction Begin() => _store.Begin();
 

@@ -26,7 +26,7 @@ namespace Raft.Serving;
 /// </remarks>
 public sealed class TokenTable
 {
-    private const int StackBytes = 256;
+    private const int StackBytes = 512;
 
     private readonly ConcurrentDictionary<UInt128, Token> _tokens = new();
     private long _currentAtMs = long.MinValue;

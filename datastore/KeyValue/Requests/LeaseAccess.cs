@@ -12,7 +12,7 @@ namespace Raft.KeyValue.Requests;
 
 /// <summary>
 /// Checks that the caller can write to all keys that are attached to the leases of a request. As in etcd, this permission is required to
-/// revoke a lease or to attach a key to it.
+/// revoke a lease, to renew it, or to attach a key to it.
 /// </summary>
 /// <remarks>
 /// The check runs on the event loop, and a lease can have millions of keys. It therefore reads one key per permitted range and skips the
@@ -30,6 +30,18 @@ internal static class LeaseAccess
         auth.CheckRoot(identity) is null
             ? null
             : Check(auth, identity, reader, [.. GetLeases(request).Distinct().OrderBy(static lease => (ulong)lease)]);
+
+    /// <summary>Checks a renewal, whose caller may have logged in long ago. Returns the error, or null.</summary>
+    public static StoreError? CheckRenewal(AuthState auth, AuthIdentity renewer, IStateReader reader, long lease)
+    {
+        if (renewer.User.Length == 0)
+            return AuthError.UserEmpty;
+        if (auth.FindPasswordStamp(renewer.User) is not { } stamp)
+            return AuthError.PermissionDenied;
+        if (renewer.PasswordStamp != 0 && renewer.PasswordStamp != stamp)
+            return AuthError.OldRevision;
+        return Check(auth, renewer, reader, [lease]);
+    }
 
     /// <summary>Returns the error, or null. All members return the same result.</summary>
     /// <param name="leases">Distinct lease IDs, sorted as unsigned numbers.</param>

@@ -6,18 +6,19 @@ using Raft.Node.Inputs;
 using Raft.Node.Ports;
 using Raft.Node.Requests;
 using Raft.Protocol.V1;
+using Raft.Serving;
 
 namespace Raft.Node.Leases;
 
 /// <summary>
 /// Handles lease renewals and TTL queries. The leader responds after a ReadIndex round, so that a deposed leader does not extend leases.
-/// Other members forward the requests to the leader.
+/// Other members forward the requests to the leader. The leader also checks the permissions, because the others may lag.
 /// </summary>
 /// <param name="forwarder">Sends requests to the leader.</param>
 /// <param name="reads">Confirms leadership.</param>
 /// <param name="expiry">Provides the lease deadlines.</param>
 internal sealed class LeaseRequests(
-    NodeOptions options, IForwarder forwarder, Inbox inbox, ReadBarrier reads, LeaseExpiry expiry, StoreHalt halt)
+    NodeOptions options, IForwarder forwarder, Inbox inbox, ReadBarrier reads, LeaseExpiry expiry, ConcurrentStore store, StoreHalt halt)
 {
     /// <summary>Maximum number of attempts to reach a leader.</summary>
     private const int AttemptsMax = 5;
@@ -75,6 +76,7 @@ internal sealed class LeaseRequests(
     {
         if (options.LeaseRules.ConfirmsLeadership)
             await reads.WaitAsync(isFromPeer: true).ConfigureAwait(false);
+        RequirePermission(request);
 
         return await inbox.CallAsync<ForwardResponse>(call =>
         {
@@ -88,6 +90,16 @@ internal sealed class LeaseRequests(
             else if (!halt.TryRun(() => call.Complete(new() { LeaseTimeToLive = expiry.GetTimeToLive(request.LeaseTimeToLive) })))
                 call.Reject(NodeError.Damaged, isDefiniteError: true);
         }).ConfigureAwait(false);
+    }
+
+    /// <exception cref="CommandRejectedException">The caller may not renew the lease.</exception>
+    private void RequirePermission(ForwardRequest request)
+    {
+        if (request is not { Renewer: { } renewer, LeaseKeepAlive: { } renewal } || !store.Auth.IsEnabled)
+            return;
+        using var view = store.OpenView();
+        if (view.CheckRenewal(renewer, renewal.ID) is { } denied)
+            throw new CommandRejectedException(denied);
     }
 
     private sealed record KnownLeader(MemberId Leader, CancellationTokenSource Ended);

@@ -94,6 +94,11 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
         Call.Of(context).Login ??= CreateLastingLogin(member, identity, member.Node.Store.Auth, context.GetHttpContext());
     }
 
+    /// <summary>Returns the caller of a stream of renewals. It can outlive the context.</summary>
+    public Renewer CreateRenewer(RunningMember member, HttpContext context) => new(
+        member, tokens.Signed, options.AuthTokenTtl, FindToken(context), FindCertified(member, context),
+        needsAuthentication: !gate.Admits(auth: null, context));
+
     /// <summary>Returns the user whose account a call is charged to, or null. It never waits, and grants no access.</summary>
     public string? FindUser(RunningMember? member, HttpContext context)
     {
@@ -201,14 +206,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
         return Find(member, token);
     }
 
-    private AuthIdentity? Find(RunningMember member, string token)
-    {
-        // Read the users before the token. If the password changes in between, the request is rejected because its stamp is stale.
-        var auth = member.Node.Store.Auth;
-        return member.Node.Store.Tokens.FindUser(token, options.AuthTokenTtl) is not { } user ? null
-            : auth.FindPasswordStamp(user) is { } stamp ? new() { User = user, AuthRevision = auth.Revision, PasswordStamp = stamp }
-            : new() { User = user, AuthRevision = auth.Revision };
-    }
+    private AuthIdentity? Find(RunningMember member, string token) => member.Node.Store.FindIdentity(token, options.AuthTokenTtl);
 
     /// <summary>
     /// Returns the common name in the client certificate, or null if there is no certificate. As in etcd, the JSON gateway does not forward

@@ -6,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using Raft.Client.Connections;
+using Raft.KeyValue.Auth;
 using Raft.Protocol.V1;
 using Raft.Server.Options;
 
@@ -25,6 +26,7 @@ internal sealed class SignedTokens
     private readonly JsonWebTokenHandler _handler = new() { SetDefaultTimesOnTokenCreation = false };
     private readonly TokenSettings _settings;
     private readonly TokenValidationParameters _validation;
+    private readonly TokenValidationParameters _timelessValidation;
     private readonly SigningCredentials? _credentials;
     private readonly TimeProvider _time;
 
@@ -53,6 +55,8 @@ internal sealed class SignedTokens
             ValidAlgorithms = [settings.SignMethod],
             IssuerSigningKey = key,
         };
+        _timelessValidation = _validation.Clone();
+        _timelessValidation.ValidateLifetime = false;
         if (CanIssue)
         {
             VerifyKey();
@@ -82,9 +86,29 @@ internal sealed class SignedTokens
     }
 
     /// <summary>Returns the user that a token belongs to, or null if the token is invalid or has expired.</summary>
-    public async Task<AuthIdentity?> ReadAsync(string token)
+    public Task<AuthIdentity?> ReadAsync(string token) => ReadAsync(token, _validation);
+
+    /// <summary>Returns the caller of a stream of renewals, or null. Only the token of another issuer must not have expired.</summary>
+    public async Task<AuthIdentity?> ReadForRenewalAsync(string token, AuthState auth)
     {
-        var result = await _handler.ValidateTokenAsync(token, _validation);
+        if (await ReadAsync(token, _timelessValidation) is { HasPasswordStamp: true } issued)
+        {
+            return issued;
+        }
+
+        // With a stamp, the stream outlasts the changes of other users.
+        var foreign = await ReadAsync(token);
+        if (foreign?.AuthRevision >= auth.Revision && auth.FindPasswordStamp(foreign.User) is { } stamp)
+        {
+            foreign.PasswordStamp = stamp;
+        }
+
+        return foreign;
+    }
+
+    private async Task<AuthIdentity?> ReadAsync(string token, TokenValidationParameters validation)
+    {
+        var result = await _handler.ValidateTokenAsync(token, validation);
         if (!result.IsValid || !result.Claims.TryGetValue(UserClaim, out var user) || user is not string name
             || FindNumber(RevisionClaim) is not { } revision)
         {

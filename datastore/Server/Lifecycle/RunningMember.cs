@@ -57,6 +57,7 @@ internal sealed class RunningMember : IAsyncDisposable
         Health = new MemberHealth(node, loop, transport, options.ElectionTimeout, _logger);
         Start = new StartProgress(node, () => IsWaitingForSpace || Space.IsFull, options, time, _logger);
         AccessChanges = new AccessChanges(node.Store);
+        EarlierTokens = new EarlierTokens(node);
         Corruption = new CorruptionCheck(node, Actions, Hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
     }
 
@@ -82,6 +83,8 @@ internal sealed class RunningMember : IAsyncDisposable
     public StartProgress Start { get; }
 
     public AccessChanges AccessChanges { get; }
+
+    public EarlierTokens EarlierTokens { get; }
 
     public BackgroundTaskRunner Tasks { get; }
 

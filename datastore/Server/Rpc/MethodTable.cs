@@ -32,7 +32,7 @@ internal static class MethodTable
             "etcdserverpb.Lease",
             new("LeaseGrant", Write, User, Later, Stamped, NotOnStandby),
             new("LeaseRevoke", Write, User, Later, Stamped, NotOnStandby),
-            new("LeaseKeepAlive", Read, Anyone, OnArrival, Refused, WhileStarting | NotOnStandby | Prepaid),
+            new("LeaseKeepAlive", Read, User, Later, Refused, WhileStarting | NotOnStandby | Prepaid),
             new("LeaseTimeToLive", Read, User, OnArrival, Accepted),
             new("LeaseLeases", Read, User, Later, Accepted)),
         .. Service(

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue.Auth;
@@ -26,18 +25,17 @@ namespace Raft.Server.Services;
 /// </summary>
 internal sealed class AuthService(
     MemberHost host, ServerOptions options, CallerAuthenticator callers, PasswordHashing passwords, TokenSigning tokens, WriteGate writes,
-    Proposer proposer, ILogger<AuthService> logger)
+    Proposer proposer, TimeProvider time, ILogger<AuthService> logger)
     : Auth.AuthBase
 {
-    private const int TokenLetters = 32;
-    private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-
     private static readonly Status PasswordTooLong = new(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
 
     private static readonly Status CannotIssue = new(StatusCode.Unknown, "auth: token signing attempted with verify-only key");
 
     /// <summary>A member that forms a new cluster gets a new store, with other users.</summary>
     private readonly ConditionalWeakTable<ConcurrentStore, KnownPasswords> _known = [];
+
+    private readonly SimpleTokens _simpleTokens = new(options.AuthTokenTtl, time);
 
     public override Task<AuthEnableResponse> AuthEnable(AuthEnableRequest request, ServerCallContext context) =>
         ChangeAsync<AuthEnableResponse>(
@@ -89,7 +87,7 @@ internal sealed class AuthService(
                     : throw new RpcException(CannotIssue);
             }
 
-            var token = RandomNumberGenerator.GetString(Letters, TokenLetters);
+            var token = _simpleTokens.Issue(auth, request.Name);
             var grant = new TokenGrant { User = request.Name, TokenHash = TokenTable.HashOf(token), AuthRevision = auth.Revision };
             if (member.Node.ClusterVersion >= ClusterVersion.PasswordStamps && verified is { } stamp)
             {

@@ -80,11 +80,13 @@ internal sealed class LeaseService(
         var stopping = stop.Token;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         using var leaderless = LeaderMonitor.Start(member, context, options, ended);
+        var caller = Call.Of(context).Caller;
+        var renewer = callers.CreateRenewer(member, context.GetHttpContext());
         try
         {
-            var caller = Call.Of(context).Caller;
             var stream = new LeaseRenewals(
-                requestStream, responseStream, (request, end) => renewals.StartAsync(caller, () => RenewAsync(member, request), end));
+                requestStream, responseStream,
+                (request, end) => renewals.StartAsync(caller, () => RenewAsync(member, renewer, request), end));
             await stream.RunAsync(ended.Token);
         }
         catch (Exception error) when (RpcErrors.FromRejection(error, context.GetHttpContext()) is { } status)
@@ -98,6 +100,10 @@ internal sealed class LeaseService(
             {
                 throw RpcErrors.Create(NodeError.Stopped);
             }
+        }
+        finally
+        {
+            caller.User ??= renewer.User;
         }
     }
 
@@ -154,8 +160,7 @@ internal sealed class LeaseService(
         var checkedKeys = 0L;
         foreach (var lease in view.Leases())
         {
-            // As in etcd, listing leases requires read permission for all attached keys, because any client that knows a lease ID can renew
-            // the lease.
+            // As in etcd, listing leases requires read permission for all attached keys.
             foreach (var key in isRestricted ? view.LeaseKeys(lease.Id) : [])
             {
                 if (++checkedKeys % KeysPerReport == 0)
@@ -176,15 +181,11 @@ internal sealed class LeaseService(
     private static void RequireReadable(AuthState auth, AuthIdentity? identity, ByteString key) =>
         RpcErrors.ThrowIfError(auth.CheckRoot(identity) is null ? null : auth.CheckRead(identity, key, ByteString.Empty));
 
-    /// <summary>
-    /// Renews a lease without authenticating the caller, as in etcd. Clients keep a stream open for hours without refreshing their token,
-    /// so an expired token, a changed role or a restart of this member must not cause their leases to expire.
-    /// </summary>
-    private static async Task<LeaseKeepAliveResponse> RenewAsync(RunningMember member, LeaseKeepAliveRequest request)
+    private static async Task<LeaseKeepAliveResponse> RenewAsync(RunningMember member, Renewer renewer, LeaseKeepAliveRequest request)
     {
         // As in etcd, take the revision first. A later one could be that of the lease's revocation.
         var header = member.CompleteHeader(null);
-        var response = await member.Node.RenewLeaseAsync(request);
+        var response = await renewer.RenewAsync(request);
         response.Header = header;
         return response;
     }

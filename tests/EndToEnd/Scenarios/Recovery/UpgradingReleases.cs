@@ -102,10 +102,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
 
         await ChangeAsync($"upgrade the operator from {release}", release, () => Environment.Operator.InstallAsync());
 
-        // A release that has the latest cluster version can return without a hold.
-        var isLatest = version == ClusterVersion.Latest;
-        if (!isLatest)
-            await Sample.PatchAsync("""{"updates": {"holdClusterVersion": true}}""");
+        await Sample.PatchAsync("""{"updates": {"holdClusterVersion": true}}""");
         await ChangeAsync($"upgrade from {release}, and keep the version", Current, () => UseVersionAsync(Current));
         await ChangeAsync($"roll back to {release}", release, () => UseVersionAsync(release));
         await ChangeAsync($"upgrade from {release}", Current, async () =>
@@ -114,7 +111,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
             await Cluster.WaitAsync("the latest cluster version", status => (uint?)status["clusterVersion"] == ClusterVersion.Latest);
         });
 
-        await Cluster.WaitAsync($"rollbackPossible is {isLatest}", status => (bool?)status["upgrade"]?["rollbackPossible"] == isLatest);
+        await Cluster.WaitAsync("no rollback is possible", status => (bool?)status["upgrade"]?["rollbackPossible"] == false);
         await streams.VerifyAsync();
     }
 

@@ -72,11 +72,15 @@ public sealed class MixedVersionTests
     [InlineData(Release.Fourth, 76)]
     [InlineData(Release.Fifth, 76)]
     [InlineData(Release.Sixth, 76)]
+    [InlineData(Release.Seventh, 76)]
+    [InlineData(Release.Eighth, 76)]
+    [InlineData(Release.Ninth, 76)]
     public async Task Upgrades_and_rolls_back_until_the_version_rises(string release, int exitCode)
     {
-        var old = new Release(release).Server.With(release is Release.Fifth or Release.Sixth ? ["--log-retention=0"] : []);
+        var hasSpareLog = release is not (Release.Second or Release.Third or Release.Fourth);
+        var old = new Release(release).Server.With(hasSpareLog ? ["--log-retention=0"] : []);
         await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
-        if (release is Release.Fourth or Release.Fifth or Release.Sixth)
+        if (release is not (Release.Second or Release.Third))
             await cluster.WaitForLatestVersionAsync();
         await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog);
 
@@ -88,18 +92,37 @@ public sealed class MixedVersionTests
         Assert.Matches("Start the version that wrote|A newer version of this software wrote", last.Process.Output);
     }
 
-    /// <summary>The next cluster version moves this release to the test above.</summary>
-    [Theory]
-    [InlineData(Release.Seventh)]
-    [InlineData(Release.Eighth)]
-    [InlineData(Release.Ninth)]
-    public async Task A_release_with_the_latest_cluster_version_can_return_without_a_hold(string release)
+    [Fact]
+    public async Task A_token_of_the_last_release_renews_through_the_upgrade_until_users_change()
     {
-        var old = new Release(release).Server.With("--log-retention=0");
-        await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
+        await using var cluster = await LocalCluster.StartAsync(new Release(Release.Ninth).Server, size: 3);
         await cluster.WaitForLatestVersionAsync();
+        var channel = cluster.GetChannel(cluster.Members[0]);
+        await SampleData.WriteAsync(channel, round: 1);
+        var token = await SampleData.LogInAsync(channel);
+        var lease = (await new Lease.LeaseClient(channel).LeaseGrantAsync(new() { TTL = 600 }, token)).ID;
 
-        await RollAsync(cluster, WithoutSpareLog, old, WithoutSpareLog);
+        foreach (var member in cluster.Members)
+        {
+            await member.Process!.TerminateAsync();
+            await ReplaceAsync(cluster, member, ServerProgram.Raft);
+            await cluster.WaitUntilReadyAsync();
+            Assert.All(await Task.WhenAll(cluster.Members.Select(RenewAsync)), ttl => Assert.Equal(600, ttl));
+        }
+
+        await cluster.WaitForLatestVersionAsync();
+        Assert.All(await Task.WhenAll(cluster.Members.Select(RenewAsync)), ttl => Assert.Equal(600, ttl));
+
+        await new Auth.AuthClient(channel).RoleAddAsync(new() { Name = "another" }, await SampleData.LogInAsync(channel));
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => RenewAsync(cluster.Members[0]));
+        Assert.Equal(StatusCode.Unauthenticated, refusal.StatusCode);
+
+        async Task<long> RenewAsync(LocalMember member)
+        {
+            using var call = new Lease.LeaseClient(cluster.GetChannel(member)).LeaseKeepAlive(token);
+            await call.RequestStream.WriteAsync(new() { ID = lease });
+            return (await call.ResponseStream.ReadAllAsync().FirstAsync()).TTL;
+        }
     }
 
     /// <summary>The release neither sends a term with its request for a read index, nor understands one.</summary>

@@ -17,7 +17,7 @@ internal sealed record KnownDifference(string Name, Func<IMessage, RpcResult, Rp
     public const string LearnerStreams = "Watches and renewals";
     public const string MalformedMetadata = "Malformed metadata";
     public const string NegativeStartRevisions = "Negative start revisions";
-    public const string RenewalPermissions = "Permission to renew a lease";
+    public const string RenewalErrors = "Renewals with an old token";
 
     private const int SecondsMax = 3;
     private const string NoUser = "etcdserver: user name is empty";
@@ -40,7 +40,8 @@ internal sealed record KnownDifference(string Name, Func<IMessage, RpcResult, Rp
             && raft.Detail == "Received message exceeds the maximum configured message size."),
         new("Hashes of compacted revisions", (request, etcd, raft) => request is HashKVRequest && etcd.Message is HashKVResponse
             && raft.Detail == "etcdserver: mvcc: required revision has been compacted"),
-        new(RenewalPermissions, (request, etcd, raft) => request is LeaseKeepAliveRequest && IsDenied(etcd) && raft.Message is not null),
+        new(RenewalErrors, (request, etcd, raft) => request is LeaseKeepAliveRequest && etcd.Detail == NoSuchToken
+            && (raft.Message is not null || raft.Detail == PermissionDenied)),
         new("Permission for the status", (request, etcd, raft) => request is StatusRequest && IsDenied(etcd) && raft.Message is not null),
         new("Permission for the status of authentication", (request, etcd, raft) => !EtcdRelease.IsAtLeast(3, 7)
             && request is AuthStatusRequest && etcd.Detail is NoUser or PermissionDenied && raft.Message is not null),

@@ -14,7 +14,7 @@ internal static class KeepAliveScenario
     private const long LeaseId = 1001;
     private const string Root = "root";
     private const string User = "alice";
-    private const string Valid = "renewal with a valid token";
+    private const string AfterDeletion = "renewal on the same stream after the user was deleted";
 
     public static async Task RunAsync(ScenarioReport report)
     {
@@ -23,8 +23,7 @@ internal static class KeepAliveScenario
         var (expected, actual) = (await RenewAsync(etcd), await RenewAsync(raft));
         foreach (var (request, result) in expected)
         {
-            report.Compare(request, result, actual[request], request == Valid ? null : KnownDifference.RenewalPermissions);
-            report.Compare($"{request}, against etcd's {Valid}", expected[Valid], actual[request]);
+            report.Compare(request, result, actual[request], request == AfterDeletion ? KnownDifference.RenewalErrors : null);
         }
     }
 
@@ -41,9 +40,9 @@ internal static class KeepAliveScenario
 
         var results = new Dictionary<string, string>();
         using var stream = leases.LeaseKeepAlive(token);
-        results[Valid] = await RenewAsync(stream);
+        results["renewal with a valid token"] = await RenewAsync(stream);
         await auth.UserDeleteAsync(new() { Name = User }, root);
-        results["renewal on the same stream after the user was deleted"] = await RenewAsync(stream);
+        results[AfterDeletion] = await RenewAsync(stream);
         (string, Metadata)[] callers =
         [
             ("the token of a deleted user", token), ("an unknown token", new Metadata { { "token", "unknown.7" } }), ("no token", []),

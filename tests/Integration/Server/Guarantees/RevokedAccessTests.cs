@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net.Http.Json;
+using System.Net.WebSockets;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -10,6 +11,7 @@ using Raft.Protocol.Etcd.Elections;
 using Raft.Protocol.V1;
 using Raft.Server.Lifecycle;
 using Raft.Server.Rpc;
+using Raft.Server.Tests.Gateway;
 using static Raft.Server.Tests.Guarantees.MemberCalls;
 using Locking = Raft.Protocol.Etcd.Locks.Lock;
 
@@ -19,6 +21,7 @@ namespace Raft.Server.Tests.Guarantees;
 public sealed class RevokedAccessTests
 {
     private const string User = "app", Password = "password", Secret = "secret", Json = "Watch/Watch as JSON";
+    private const string Socket = "Watch/Watch over a WebSocket";
 
     /// <summary>These send one revision, which they read at their start.</summary>
     private static readonly string[] OfOneRevision = ["Maintenance/Snapshot", "Archive/Snapshot"];
@@ -29,7 +32,7 @@ public sealed class RevokedAccessTests
     [
         .. MethodTable.All.Where(method => method.Has(MethodTraits.Lasting) && method.Access != Access.Anyone)
             .Select(method => method.ShortName).Except(OfOneRevision),
-        Json,
+        Json, Socket,
     ];
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -64,6 +67,34 @@ public sealed class RevokedAccessTests
         await scene.WriteSecretAsync();
 
         Assert.Equal(Secret, await outcome);
+    }
+
+    [Fact]
+    public async Task The_number_of_tokens_does_not_grow_with_the_number_of_logins()
+    {
+        await using var scene = await Scene.StartAsync(isProtected: true, "--auth-token-ttl=10h");
+        var first = await scene.LogInAsync("root");
+
+        for (var login = 0; login < 200; login++)
+            await scene.Auth.UserListAsync(new(), await scene.LogInAsync(User));
+
+        // The user gets a second token if a period ends during the test.
+        Assert.InRange(scene.TokenCount, 2, 3);
+        Assert.Equal([User, "root"], (await scene.Auth.UserListAsync(new(), first)).Users);
+    }
+
+    [Fact]
+    public async Task A_login_does_not_bring_back_a_revoked_token()
+    {
+        await using var scene = await Scene.StartAsync(isProtected: true);
+        var revoked = await scene.LogInAsync("root");
+        await scene.Auth.AuthDisableAsync(new(), revoked);
+        await scene.Auth.AuthEnableAsync(new());
+
+        await scene.LogInAsync("root");
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => scene.Auth.UserListAsync(new(), revoked).ResponseAsync);
+        Assert.Equal(StatusCode.Unauthenticated, error.StatusCode);
     }
 
     /// <summary>The queue <c>q</c> has one holder, whose value becomes the secret and who then leaves.</summary>
@@ -167,6 +198,7 @@ public sealed class RevokedAccessTests
         private IAsyncEnumerable<string> Open(string method) => method switch
         {
             "Watch/Watch" => WatchAsync(),
+            Socket => WatchOverSocketAsync(),
             Json => WatchAsJsonAsync(),
             "Election/Observe" => ReadAllAsync(new Election.ElectionClient(_channel).Observe(new() { Name = Bytes("q") }, _caller)),
             "Archive/Follow" => ReadAllAsync(new Archive.ArchiveClient(_channel).Follow(new() { StartIndex = 2 }, _caller)),
@@ -201,6 +233,18 @@ public sealed class RevokedAccessTests
             await call.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Bytes("q/1") } }, Stop);
             await foreach (var response in call.ResponseStream.ReadAllAsync(Stop))
                 yield return response.Canceled ? response.CancelReason : FindSecret(response);
+        }
+
+        private async IAsyncEnumerable<string> WatchOverSocketAsync()
+        {
+            using var socket = new ClientWebSocket();
+            foreach (var token in _caller)
+                socket.Options.SetRequestHeader("Authorization", token.Value);
+            await socket.OpenAsync(server.ClientUrl, "watch");
+            await socket.ExchangeAsync($$$"""{"create_request": {"key": "{{{Bytes("q/1").ToBase64()}}}"}}""");
+            yield return "";
+            while ((await socket.NextAsync())?.ToJsonString() is { } message)
+                yield return message.Contains(Bytes(Secret).ToBase64(), StringComparison.Ordinal) ? Secret : message;
         }
 
         private async IAsyncEnumerable<string> WatchAsJsonAsync()

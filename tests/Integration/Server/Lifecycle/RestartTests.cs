@@ -26,7 +26,8 @@ public sealed partial class RestartTests
     {
         var skipping = MethodTable.All.Where(method => !method.AwaitsStart && method.Access != Access.Peer).ToList();
 
-        Assert.All(skipping, method => Assert.Equal(Access.Anyone, method.Access));
+        // The leader checks the permissions of a renewal.
+        Assert.All(skipping.Where(method => method.Name != "LeaseKeepAlive"), method => Assert.Equal(Access.Anyone, method.Access));
         Assert.Equal(
             [
                 "Health/Check", "Health/Watch", "Lease/LeaseKeepAlive", "Maintenance/Status", "MemberStatus/Watch",

@@ -303,49 +303,6 @@ public sealed class AuthTests
         }
     }
 
-    /// <summary>
-    /// etcd does not require a valid token either. Clients such as Patroni renew a lease for hours on one stream without logging in again.
-    /// </summary>
-    [Fact]
-    public async Task Lease_renewal_does_not_require_a_valid_token()
-    {
-        await using var cluster = await LocalCluster.StartAsync(1, "--bcrypt-cost=4");
-        var member = cluster.Members[0];
-        var root = await EnableAsync(cluster, member);
-        await GetAuth(cluster, member).UserAddAsync(new() { Name = "alice", Password = "pw" }, root);
-        var alice = await TokenAsync(cluster, member, "alice", "pw");
-        var leases = new Lease.LeaseClient(cluster.GetChannel(member));
-        var lease = (await leases.LeaseGrantAsync(new() { TTL = 600 }, alice)).ID;
-
-        using (var established = leases.LeaseKeepAlive(alice))
-        {
-            await RenewAsync(established);
-            await GetAuth(cluster, member).UserChangePasswordAsync(new() { Name = "alice", Password = "new" }, root);
-            await AssertRejectedAsync(
-                StatusCode.Unauthenticated, "etcdserver: invalid auth token",
-                GetKv(cluster, member).PutAsync(Put("a"), alice).ResponseAsync);
-            await RenewAsync(established);
-            await GetAuth(cluster, member).UserDeleteAsync(new() { Name = "alice" }, root);
-            await RenewAsync(established);
-        }
-
-        await member.Process!.TerminateAsync();
-        cluster.Start(member);
-        await cluster.WaitUntilReadyAsync();
-        foreach (var caller in new[] { alice, [], new Metadata { { "token", "made.up" } } })
-        {
-            using var renewed = leases.LeaseKeepAlive(caller);
-            await RenewAsync(renewed);
-        }
-
-        async Task RenewAsync(AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream)
-        {
-            await stream.RequestStream.WriteAsync(new() { ID = lease });
-            Assert.True(await stream.ResponseStream.MoveNext());
-            Assert.Equal(600, stream.ResponseStream.Current.TTL);
-        }
-    }
-
     [Fact]
     public async Task The_gateway_reads_the_token_from_the_Authorization_header()
     {

@@ -80,6 +80,37 @@ public sealed class TlsTests : IDisposable
 
     [Fact]
     [Trait("Needs", "programs")]
+    public async Task Enabling_authentication_ends_only_the_watches_whose_certificate_names_no_permitted_user()
+    {
+        await using var cluster = await StartAsync();
+        _authority.Issue(_folder.FullName, "stranger");
+        var endpoint = cluster.Members[0].ClientUrl;
+        string[] As(string name) => ["--cacert", GetPath("ca.crt"), "--cert", GetPath($"{name}.crt"), "--key", GetPath($"{name}.key")];
+        ChildProcess Watch(string name) => ChildProcess.Start("etcdctl", [$"--endpoints={endpoint}", .. As(name), "watch", "a", "--rev=1"]);
+        Task AwaitAsync(ChildProcess watch, string text) => Until.TrueAsync(text, () => watch.Output.Contains(text));
+        await Etcdctl.RunAsync(endpoint, [.. As("tls"), "put", "a", "public"]);
+        await using var permitted = Watch("tls");
+        await using var stranger = Watch("stranger");
+        await Task.WhenAll(AwaitAsync(permitted, "public"), AwaitAsync(stranger, "public"));
+
+        string[][] steps =
+        [
+            ["user", "add", "--no-password", "root"], ["user", "grant-role", "root", "root"],
+            ["user", "add", "--no-password", "tls"], ["user", "grant-role", "tls", "root"], ["auth", "enable"], ["put", "a", "secret"],
+        ];
+        foreach (var step in steps)
+        {
+            await Etcdctl.RunAsync(endpoint, [.. As("tls"), .. step]);
+        }
+
+        await AwaitAsync(permitted, "secret");
+        await stranger.WaitForExitAsync();
+        Assert.Contains("permission denied", stranger.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", stranger.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Needs", "programs")]
     public async Task Setting_a_trusted_CA_makes_client_certificates_mandatory()
     {
         await File.WriteAllTextAsync(GetPath("ca.crt"), _authority.Certificate.ExportCertificatePem());
