@@ -6,6 +6,7 @@ using Raft.KeyValue.Auth;
 using Raft.KeyValue.Requests;
 using Raft.Node;
 using Raft.Node.Ports;
+using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Storage;
@@ -159,11 +160,12 @@ public sealed class RestoredState : IDisposable
     }
 
     /// <summary>Turns the store into the durable initial state of a new cluster, and closes it.</summary>
-    public async Task FormClusterAsync(IReadOnlyList<Member> members, long revisionBump, string rootUser = "", bool keepsStandby = false)
+    /// <param name="revisionBump">The amount to add to the revision, or null for a <see cref="RevisionJump"/>.</param>
+    public async Task FormClusterAsync(IReadOnlyList<Member> members, long? revisionBump, string rootUser = "", bool keepsStandby = false)
     {
         try
         {
-            await InitialState.RestoreAsync(_store, members, revisionBump, rootUser, keepsStandby).ConfigureAwait(false);
+            await InitialState.RestoreAsync(_store, members, Resolve(revisionBump), rootUser, keepsStandby).ConfigureAwait(false);
         }
         catch (Exception error) when (RestoreErrors.FromStateMachine(error) is { } converted)
         {
@@ -175,9 +177,9 @@ public sealed class RestoredState : IDisposable
 
     /// <summary>Writes the store as a snapshot from which the members of a new cluster can be restored, and closes it.</summary>
     /// <returns>The revision of the snapshot.</returns>
-    public async Task<long> ExportAsync(Stream destination, long revisionBump, CancellationToken cancellationToken)
+    public async Task<long> ExportAsync(Stream destination, long? revisionBump, CancellationToken cancellationToken)
     {
-        var revision = await InitialState.RestoreAsync(_store, members: [], revisionBump).ConfigureAwait(false);
+        var revision = await InitialState.RestoreAsync(_store, members: [], Resolve(revisionBump)).ConfigureAwait(false);
         using (var snapshot = _store.TakeSnapshot())
         {
             await SnapshotWriter.WriteAsync(snapshot, (chunk, _) => destination.WriteAsync(chunk, cancellationToken).AsTask())
@@ -190,9 +192,9 @@ public sealed class RestoredState : IDisposable
 
     /// <summary>Raises the revision, and writes the store as a snapshot in etcd's format.</summary>
     /// <returns>The revision of the snapshot.</returns>
-    public async Task<long> ExportForEtcdAsync(Stream destination, long revisionBump, CancellationToken cancellationToken)
+    public async Task<long> ExportForEtcdAsync(Stream destination, long? revisionBump, CancellationToken cancellationToken)
     {
-        _machine.Change(transaction => transaction.ResetForRestore(revisionBump));
+        _machine.Change(transaction => transaction.ResetForRestore(Resolve(revisionBump)));
         using (var view = _machine.OpenView())
         {
             foreach (var chunk in EtcdSnapshotExport.ReadChunks(view, cancellationToken.ThrowIfCancellationRequested))
@@ -255,6 +257,8 @@ public sealed class RestoredState : IDisposable
         using var view = _machine.OpenView();
         return read(view);
     });
+
+    private long Resolve(long? revisionBump) => revisionBump ?? RevisionJump.BumpOf(_machine.Revision, DateTimeOffset.UtcNow);
 
     private TimedReplay GetTimedReplay(ReplayTarget target) => _timedReplay ??= new(_machine, target.Clone(), _staging);
 

@@ -81,6 +81,9 @@ public sealed record StoreError(StoreErrorKind Kind, string Message)
 
     public static readonly StoreError RevisionTooLarge = Invalid("the revision must be at most 2^61");
 
+    public static readonly StoreError WrittenBeforeRaise = new(
+        StoreErrorKind.FailedPrecondition, OwnPrefix + "the revision was not raised, because a client has just written; check again");
+
     public static readonly StoreError Compacted = OutOfRange("mvcc: required revision has been compacted");
 
     /// <summary>The requested revision is greater than the current revision.</summary>

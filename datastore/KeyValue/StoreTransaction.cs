@@ -186,9 +186,8 @@ public sealed class StoreTransaction
         revisionBump = Standby.IsStandby ? 0 : revisionBump;
         foreach (var alarm in AlarmRecords.List(_overlay, AlarmType.None))
             _overlay.Delete(AlarmRecords.Key(alarm.Alarm, alarm.MemberID));
-        _state = _state with { Alarms = ActiveAlarms.None, Revision = checked(_state.Revision + revisionBump) };
-        if (revisionBump > 0)
-            _state = _state.CompactedTo(_state.Revision);
+        _state = _state with { Alarms = ActiveAlarms.None };
+        JumpTo(checked(_state.Revision + revisionBump));
     }
 
     /// <summary>Lets a user administer restored data that enables authentication. A new user has no password.</summary>
@@ -270,9 +269,12 @@ public sealed class StoreTransaction
         var error = change.Changes is { } changes ? ApplySource(changes, unixMs) : _standby.Apply(change, _auth, Revision, unixMs);
         if (error is not null)
             return error;
+
         // The other cluster may have reached later revisions, so clients must reload, as after a restore.
-        if (change.HasForceAtRevision && Revision + StandbyState.ForcedRevisionBump is var raised)
-            _state = _state.CompactedTo(raised) with { Revision = raised };
+        if (change.HasForceAtRevision)
+            JumpTo(change.ForcedRevision > 0 ? change.ForcedRevision : Revision + Protocol.RevisionJump.Margin);
+        if (change.Skip is { } skip)
+            JumpTo(skip.To);
         return new StandbyStatus();
     }
 
@@ -300,7 +302,7 @@ public sealed class StoreTransaction
         Command.OperationOneofCase.DeleteRange => DeleteRange(command.DeleteRange).ToCommandResult(),
         Command.OperationOneofCase.Txn => Txn(command.Txn).ToCommandResult(),
         Command.OperationOneofCase.Compact => Compact(command.Compact).ToCommandResult(),
-        Command.OperationOneofCase.RaiseRevision => RaiseRevision(command.RaiseRevision.Revision).ToCommandResult(),
+        Command.OperationOneofCase.RaiseRevision => RaiseRevision(command.RaiseRevision).ToCommandResult(),
         Command.OperationOneofCase.Alarm => Alarm(command.Alarm).ToCommandResult(),
         Command.OperationOneofCase.LeaseGrant => LeaseGrant(command.LeaseGrant).ToCommandResult(),
         Command.OperationOneofCase.LeaseRevoke => LeaseRevoke(command.LeaseRevoke.ID, command.RevocationBatch),
@@ -357,13 +359,19 @@ public sealed class StoreTransaction
         return new CompactionResponse { Header = Header() };
     }
 
-    private StoreResult<CompactionResponse> RaiseRevision(long revision)
+    private StoreResult<CompactionResponse> RaiseRevision(RaiseRevisionRequest request)
     {
-        if (CheckWrite(revision > StoreState.RevisionJumpMax ? StoreError.RevisionTooLarge : null) is { } error)
+        if (CheckWrite(RevisionRaises.Check(request, Revision)) is { } error)
             return error;
+        JumpTo(request.Revision);
+        return new CompactionResponse { Header = Header() };
+    }
+
+    /// <summary>Continues at a higher revision. The compaction cancels each watch that resumes at an earlier one.</summary>
+    private void JumpTo(long revision)
+    {
         if (revision > _state.Revision)
             _state = _state.CompactedTo(revision) with { Revision = revision };
-        return new CompactionResponse { Header = Header() };
     }
 
     /// <summary>

@@ -46,19 +46,21 @@ public static class InitialState
     /// </summary>
     /// <param name="state">The store that contains the backup data.</param>
     /// <param name="members">The initial members.</param>
-    /// <param name="revisionBump">See <see cref="StoreTransaction.ResetForRestore"/>.</param>
+    /// <param name="revisionBump">See <see cref="StoreTransaction.ResetForRestore"/>. Null leaves a <see cref="PendingJump"/>.</param>
     /// <param name="keepsStandby">See <see cref="StoreTransaction.ResetForRestore"/>.</param>
     /// <returns>The initial revision of the new cluster.</returns>
     /// <exception cref="InvalidDataException">The store does not contain any member state.</exception>
     public static async Task<long> RestoreAsync(
-        IStateStore state, IReadOnlyList<Member> members, long revisionBump, string rootUser = "", bool keepsStandby = false)
+        IStateStore state, IReadOnlyList<Member> members, long? revisionBump, string rootUser = "", bool keepsStandby = false)
     {
         using var store = new ConcurrentStore(state);
         if (AppliedRecord.Read(store) == AppliedRecord.None)
             throw new InvalidDataException("it does not contain the state of a member");
 
         var transaction = store.Begin();
-        transaction.ResetForRestore(revisionBump, keepsStandby);
+        transaction.ResetForRestore(revisionBump ?? 0, keepsStandby);
+        if (revisionBump is null)
+            PendingJump.Mark(transaction);
         transaction.GrantRootForRestore(rootUser);
         await WriteAsync(state, store, transaction, members).ConfigureAwait(false);
         return store.Revision;

@@ -56,6 +56,9 @@ public static class ClusterVersion
     /// <summary>The first version in which all members check renewals, and issue tokens that can be verified without a table.</summary>
     public const uint CheckedRenewals = 10;
 
+    /// <summary>The first version in which a raise can expect a revision, a standby follows it, and a forced promotion jumps.</summary>
+    public const uint RevisionJumps = 10;
+
     /// <summary>The highest version that this software supports.</summary>
     public const uint Latest = 10;
 
@@ -63,6 +66,8 @@ public static class ClusterVersion
     public static uint RequiredBy(Command command) => command.OperationCase switch
     {
         Command.OperationOneofCase.RaiseClusterVersion => Math.Max(3, command.RaiseClusterVersion.Version),
+        _ when command is { RaiseRevision.ExpectedRevision: not 0 } or { Standby: { Skip: not null } or { ForcedRevision: not 0 } } =>
+            RevisionJumps,
         Command.OperationOneofCase.Standby =>
             command.Standby is { HasBeginStop: true } or { Phase.IsTimeout: true } or { Report.Report.Comparison: not null }
                 ? StandbyProgress

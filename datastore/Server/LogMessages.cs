@@ -237,6 +237,11 @@ internal static partial class LogMessages
     public static partial void ServingOldState(this ILogger logger, long revision);
 
     [LoggerMessage(
+        192, LogLevel.Warning,
+        "Sending a snapshot of revision {Revision}, which can lack the latest writes, because this member has not caught up with a leader")]
+    public static partial void SavingOldState(this ILogger logger, long revision);
+
+    [LoggerMessage(
         111, LogLevel.Warning,
         "This member has not caught up since its start, because its store is damaged or its volume is full; refusing clients, because "
         + "entries that it has not applied may change users, roles or authentication. If the cluster cannot recover, stop the member "

@@ -154,7 +154,7 @@ public sealed class PeerTransport : IPeers, IForwarder, IAsyncDisposable
     }
 
     /// <summary>The peers' data directory IDs, by member ID. Includes only peers that are known to have started.</summary>
-    internal Dictionary<ulong, ulong> KnownDirectories => _options.Directories.Of(_peers.Keys);
+    public Dictionary<ulong, ulong> KnownDirectories => _options.Directories.Of(_peers.Keys);
 
     /// <summary>Whether both Raft message connections to the member are established.</summary>
     internal bool IsConnected(MemberId member) =>

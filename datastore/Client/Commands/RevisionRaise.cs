@@ -5,6 +5,7 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Raft.Client.Reading;
+using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
@@ -17,48 +18,33 @@ namespace Raft.Client.Commands;
 /// <param name="Revision">The target's revision before the raise.</param>
 /// <param name="Above">The revision that the target must exceed.</param>
 /// <param name="Keys">The number of keys in the target.</param>
-public sealed record RevisionRaise(long Revision, long Above, long Keys)
+public sealed record RevisionRaise(long Revision, long Above, long Keys, DateTimeOffset Now)
 {
     public const string Description = "Raise the revision above that of another cluster, before a tenant moves here.";
     public const string DiscardFlag = "--discard-history";
     public const string DiscardDescription = "Allow the raise although the cluster has keys. They stay, but their history is lost.";
 
-    public const string Warning =
-        "A standby of this cluster, wherever it runs, cannot follow a raise: it stalls for good, and must be created again. Take a new "
-        + "backup after the raise, because a restore of an earlier state returns to the low revisions.";
-
-    /// <summary>A target that leads by this much needs no raise. The mirror and recoveries add the same amount.</summary>
-    public const long SufficientLead = 1_000_000_000;
-
-    /// <summary>A raise ends at a multiple of this number. One step lasts for decades of writes, and hundreds of recoveries.</summary>
-    private const long Step = 1_000_000_000_000;
-
     /// <summary>A raise cannot be undone, and clients that use floating-point numbers are exact only up to 2^53.</summary>
-    private const long AboveMax = 9_000 * Step;
+    private const long AboveMax = 9_000_000_000_000_000;
 
     /// <summary>The key under which a mirror keeps its position in its target, until the cutover.</summary>
     public static ByteString MirrorKey { get; } = ByteString.CopyFromUtf8("raft.io/mirror");
 
-    public bool IsNeeded => Revision - Above < SufficientLead;
+    public bool IsNeeded => Revision - Above < RevisionJump.Margin;
 
     public bool DiscardsHistory => IsNeeded && Keys > 0;
 
-    /// <summary>The target's revision after the command: the first multiple of the step that leads by at least half a step.</summary>
-    public long NewRevision => IsNeeded ? (Above + (Step / 2) + Step - 1) / Step * Step : Revision;
+    /// <summary>The target's revision after the command. A recovery jumps to the clock, so the raise passes it only if it must.</summary>
+    public long NewRevision => IsNeeded ? Math.Max(RevisionJump.RevisionAt(Now), Above + RevisionJump.Margin) : Revision;
 
     public string Cost =>
         $"The cluster has {Keys} keys. They stay, but a raise discards their history: watchers that lag or reconnect list again, and a "
         + "rollback to an earlier state then needs the log archive.";
 
-    /// <summary>Whether a mirror or a recovery has added to a revision since the start of its cluster, or since the last raise.</summary>
-    public static bool HasBump(long revision) => revision % Step >= SufficientLead;
-
-    /// <summary>Returns a further sentence if a forced promotion stays below a raised source, and otherwise an empty text.</summary>
-    public static string WarnOfRaisedSource(long standbyRevision, long sourceRevision) =>
-        sourceRevision < standbyRevision + StandbyState.ForcedRevisionBump
-            ? ""
-            : " The source was raised further, so its watchers would miss changes here. Before clients connect, run raise-revision with "
-                + $"--above {sourceRevision} {DiscardFlag}.";
+    /// <summary>Returns the source's revision after all writes that it has acknowledged. A member's status can be much older.</summary>
+    /// <remarks>The status of authentication is linearizable, and needs no permission for any key.</remarks>
+    public static AsyncUnaryCall<AuthStatusResponse> ReadSourceAsync(CallInvoker source, CallOptions options) =>
+        new Auth.AuthClient(source).AuthStatusAsync(new(), options);
 
     /// <summary>Returns null if the text is not meant as a number, and may therefore name a cluster.</summary>
     /// <exception cref="FormatException">The number is no plausible revision.</exception>
@@ -91,7 +77,7 @@ public sealed record RevisionRaise(long Revision, long Above, long Keys)
         }
 
         var all = await keys.RangeAsync(new() { Key = KeyInterval.All.Start, RangeEnd = KeyInterval.All.End, CountOnly = true }, options);
-        return new(all.Header.Revision, above, all.Count);
+        return new(all.Header.Revision, above, all.Count, DateTimeOffset.UtcNow);
     }
 
     /// <summary>Raises the revision. Repeating this is harmless.</summary>
@@ -100,8 +86,12 @@ public sealed record RevisionRaise(long Revision, long Above, long Keys)
     {
         if (DiscardsHistory && !mayDiscardHistory)
             throw Refuse($"{Cost} To accept that, add {DiscardFlag}");
-        if (IsNeeded)
-            await new Migration.MigrationClient(target).RaiseRevisionAsync(new() { Revision = NewRevision }, options);
+        if (!IsNeeded)
+            return;
+
+        // Without the flag, a write since the plan must keep its history.
+        var request = new RaiseRevisionRequest { Revision = NewRevision, ExpectedRevision = mayDiscardHistory ? 0 : Revision };
+        await new Migration.MigrationClient(target).RaiseRevisionAsync(request, options);
     }
 
     public string Describe(bool isDryRun)
@@ -109,8 +99,8 @@ public sealed record RevisionRaise(long Revision, long Above, long Keys)
         if (!IsNeeded)
             return $"The cluster is at revision {Revision}, which is {Revision - Above} above {Above}. It needs no raise.";
         if (!isDryRun)
-            return $"Raised the revision from {Revision} to {NewRevision}.";
-        var preview = $"Would raise the revision from {Revision} to {NewRevision}.";
+            return $"Raised the revision from {Revision} to {NewRevision}.{DescribeLead()}";
+        var preview = $"Would raise the revision from {Revision} to {NewRevision}.{DescribeLead()}";
         return DiscardsHistory ? $"{preview} {Cost} The raise therefore needs {DiscardFlag}." : preview;
     }
 
@@ -128,6 +118,15 @@ public sealed record RevisionRaise(long Revision, long Above, long Keys)
             ["dryRun"] = Value.ForBool(isDryRun),
         },
     };
+
+    private string DescribeLead()
+    {
+        if (NewRevision <= RevisionJump.RevisionAt(Now))
+            return "";
+        var period = RevisionJump.TimeOf(NewRevision + RevisionJump.Margin) is { } end ? $"until {end:u}" : "for good";
+        return $" That is ahead of the clock, so {period}, a restore needs an explicit --bump-revision that takes it above all revisions "
+            + "that clients have seen.";
+    }
 
     private static Value Number(long number) => Value.ForString(number.ToString(CultureInfo.InvariantCulture));
 

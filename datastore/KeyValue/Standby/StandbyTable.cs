@@ -49,6 +49,7 @@ internal sealed class StandbyTable(Overlay overlay, StandbyState state)
         StandbyChange.ActionOneofCase.Release => Release(change.Release),
         StandbyChange.ActionOneofCase.BeginStop => BeginStop(change.BeginStop),
         StandbyChange.ActionOneofCase.Passwords => SetPasswords(change.Passwords, auth),
+        StandbyChange.ActionOneofCase.Skip => CheckSkip(change.Skip, revision),
         _ => StandbyErrors.InvalidChange,
     };
 
@@ -141,6 +142,21 @@ internal sealed class StandbyTable(Overlay overlay, StandbyState state)
 
         Change(static next => next.IsStopping = true);
         return null;
+    }
+
+    private StoreError? CheckSkip(RevisionSkip skip, long revision)
+    {
+        if (!State.IsStandby)
+            return StandbyErrors.NotStandby;
+        if (State.Divergence.Length > 0)
+            return StandbyErrors.Diverged;
+        if (skip.To <= skip.From || skip.To > StoreState.RevisionJumpMax)
+            return StandbyErrors.InvalidChange;
+        if (revision >= skip.To)
+            return null;
+        if (State.Phase >= Phase.Drained)
+            return StandbyErrors.OtherPhase;
+        return revision == skip.From && State.StagedChanges == 0 ? null : StandbyErrors.MissingChanges;
     }
 
     private StoreError? Force(long approvedRevision, long revision, long unixMs)

@@ -4,9 +4,6 @@ namespace Raft.Protocol.V1;
 
 public partial class StandbyState
 {
-    /// <summary>A forced promotion adds this to the revision. It exceeds the number of writes that the cluster can lack.</summary>
-    public const long ForcedRevisionBump = 1_000_000_000;
-
     /// <summary>For this long after a report or a response, the agent or the source counts as running.</summary>
     public const long SilenceMs = 10_000;
 

@@ -12,7 +12,7 @@ using Command = System.CommandLine.Command;
 namespace Raft.Server.Administration;
 
 /// <summary>The <c>tenants raise-revision</c> command.</summary>
-internal sealed class RaiseRevisionCommand(TextWriter error)
+internal sealed class RaiseRevisionCommand
 {
     private readonly Option<string> _above = new("--above")
     {
@@ -34,11 +34,6 @@ internal sealed class RaiseRevisionCommand(TextWriter error)
         var own = await cluster.CallAsync(AskAsync);
         var above = revision ?? await ReadSourceAsync(text, connection, own.Header.ClusterId);
         var raise = await RevisionRaise.PlanAsync(cluster, above, ClusterClient.Options);
-        if (raise.IsNeeded)
-        {
-            await error.WriteLineAsync($"Warning: {RevisionRaise.Warning}");
-        }
-
         var isDryRun = parsed.GetValue(_dryRun);
         if (!isDryRun)
         {
@@ -58,7 +53,7 @@ internal sealed class RaiseRevisionCommand(TextWriter error)
         using var source = (connection with { Urls = [url] }).Connect();
         try
         {
-            var header = (await source.CallAsync(AskAsync)).Header;
+            var header = (await source.CallAsync(member => RevisionRaise.ReadSourceAsync(member, ClusterClient.Options))).Header;
             return header.ClusterId != targetId
                 ? header.Revision
                 : throw new SettingException("--above names the cluster itself; name the cluster that the tenant leaves");

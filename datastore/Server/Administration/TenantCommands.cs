@@ -36,7 +36,7 @@ internal sealed class TenantCommands(Func<string, string?> environment, TextWrit
     /// <param name="arguments">The arguments, starting with <see cref="Name"/>.</param>
     public async Task<int> RunAsync(string[] arguments)
     {
-        var raise = new RaiseRevisionCommand(error);
+        var raise = new RaiseRevisionCommand();
         var command = new Command(Name, "Shows who uses a running cluster, and limits how much they may.")
         {
             _format,

@@ -59,6 +59,7 @@ internal sealed class ArchiveService(
             var status = call.Member.Node.Status.Consensus;
             response.ClusterId = call.Member.Identity.ClusterId;
             response.MemberId = call.Member.Identity.MemberId;
+            response.Directories.Add(call.Member.Directories);
             response.Applied = view.GetPosition();
             response.FirstIndex = status.LastDiscarded.Next.Value;
             response.FirstIndexInMemory = status.Base.Index.Next.Value;
@@ -93,6 +94,7 @@ internal sealed class ArchiveService(
             SoftwareVersion = ProductVersion.Own,
             Position = position,
             SizeBytes = SnapshotWriter.ArchiveBytes(files) + SHA256.HashSizeInBytes,
+            Directories = { call.Member.Directories },
         };
         call.ExpireAfter(TimeSpan.FromHours(1) + TimeSpan.FromSeconds(description.SizeBytes / SnapshotBytesPerSecondMin));
         await call.SendAsync(responses, new() { Description = description });

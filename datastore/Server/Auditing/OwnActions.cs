@@ -18,6 +18,12 @@ internal sealed class OwnActions(Node.Node node, AuditLog audit)
         return ProposeAsync("Compact", request, new() { Compact = request, Identity = new() { User = AuthState.Root } });
     }
 
+    public Task RaiseRevisionAsync(long revision)
+    {
+        var request = new RaiseRevisionRequest { Revision = revision };
+        return ProposeAsync("RaiseRevision", request, new() { RaiseRevision = request, Identity = new() { User = AuthState.Root } });
+    }
+
     public Task RaiseAlarmAsync(AlarmType alarm, ulong member)
     {
         var request = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = member, Alarm = alarm };

@@ -13,6 +13,9 @@ internal static class ExistingData
     {
         var directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.DataDirectory));
 
+        if (DataDirectory.IsInitialized(directory) && IsOfEtcd(directory))
+            throw ExplainMixture(options, directory);
+
         // A directory that this process may not enter seems to be empty. Opening it reports the real cause.
         if (DataDirectory.IsInitialized(directory) || DeniedFile.Find(directory)?.Path == directory)
             return;
@@ -42,7 +45,21 @@ internal static class ExistingData
 
     private static bool IsOfEtcd(string directory) => Directory.Exists(Path.Combine(directory, "member"));
 
-    private static CannotStartException Explain(ServerOptions options, string source, string target)
+    private static CannotStartException Explain(ServerOptions options, string source, string target) => new(
+        $"'{source}' contains data of etcd, which must be converted. Nothing was changed. If etcd had one member and was stopped "
+        + $"normally, run `{DescribeConversion(options, source, target)} --bump-revision=0`, and start again with the data directory "
+        + $"'{target}'. Otherwise, that file can lack acknowledged writes: start etcd, stop its clients, run `etcdctl snapshot save "
+        + "etcd.db`, stop etcd, and restore the same etcd.db on each member instead. If the data comes from a backup, omit "
+        + "--bump-revision.");
+
+    /// <summary>Restore scripts for etcd replace only the folder <c>member</c>.</summary>
+    private static CannotStartException ExplainMixture(ServerOptions options, string directory) => new(
+        $"'{directory}' contains the data of this member, and also data of etcd in 'member', as a restore with etcdutl leaves it. Nothing "
+        + $"was changed. To use etcd's data, run `{DescribeConversion(options, directory, $"{directory}.raft")}`, and start again with the "
+        + $"data directory '{directory}.raft'. For several members, restore the original snapshot file on each of them instead. To keep "
+        + "this member's data, move 'member' away.");
+
+    private static string DescribeConversion(ServerOptions options, string source, string target)
     {
         var members = string.Join(',', options.InitialCluster.Select(member => $"{member.Name}={member.PeerUrl}"));
         string[] restore =
@@ -51,10 +68,6 @@ internal static class ExistingData
             $"--data-dir={target}", $"--name={options.Name}", $"--initial-cluster={members}",
             $"--initial-advertise-peer-urls={string.Join(',', options.AdvertisePeerUrls.Select(SettingValues.Canonical))}",
         ];
-        return new CannotStartException(
-            $"'{source}' contains data of etcd, which must be converted. Nothing was changed. If etcd had one member and was stopped "
-            + $"normally, run `{string.Join(' ', restore.Select(ShellWord.Quote))}`, and start again with the data directory '{target}'. "
-            + "Otherwise, that file can lack acknowledged writes: start etcd, stop its clients, run `etcdctl snapshot save etcd.db`, stop "
-            + "etcd, and restore the same etcd.db on each member instead.");
+        return string.Join(' ', restore.Select(ShellWord.Quote));
     }
 }

@@ -129,7 +129,7 @@ internal sealed class MemberHost(
             }
         }
 
-        await RunAsync();
+        await RunAsync(checksSettings: options.InitialClusterState != InitialClusterState.Await && !options.ForceNewCluster);
         if (_member?.RestoredRevision is { } revision)
         {
             audit.AddEvent("Restore", revision); // `snapshot restore` has run without a member, and thus without an audit log
@@ -252,7 +252,7 @@ internal sealed class MemberHost(
         }
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(bool checksSettings = false)
     {
         if (IsFenced)
         {
@@ -261,8 +261,8 @@ internal sealed class MemberHost(
         }
 
         _member = await MemberStart.StartAsync(
-            options, CreatePeerOptions(), _directory!, endpoint, Fail, source => _removal.TrySetResult(source), audit, limits, time,
-            loggers);
+            options, CreatePeerOptions(), _directory!, endpoint, Fail, source => _removal.TrySetResult(source), checksSettings, audit,
+            limits, time, loggers);
         Volatile.Write(ref _running, _member);
         _retirement ??= RetireWhenRemovedAsync();
         if (IsRemoved)

@@ -55,7 +55,8 @@ internal sealed class RunningMember : IAsyncDisposable
             },
             () => node.Members, command => node.ProposeAsync(command));
         Health = new MemberHealth(node, loop, transport, options.ElectionTimeout, _logger);
-        Start = new StartProgress(node, () => IsWaitingForSpace || Space.IsFull, options, time, _logger);
+        Start = new StartProgress(
+            node, new RestoreJump(node, Actions, time), () => IsWaitingForSpace || Space.IsFull, options, time, _logger);
         AccessChanges = new AccessChanges(node.Store);
         EarlierTokens = new EarlierTokens(node);
         Corruption = new CorruptionCheck(node, Actions, Hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
@@ -104,6 +105,9 @@ internal sealed class RunningMember : IAsyncDisposable
 
     /// <inheritdoc cref="PeerTransport.UnsentSnapshots"/>
     public IEnumerable<(MemberId To, long Bytes)> UnsentSnapshots => _transport.UnsentSnapshots;
+
+    /// <summary>The IDs of this member's data directory and of those of its peers, by member ID.</summary>
+    public Dictionary<ulong, ulong> Directories => new(_transport.KnownDirectories) { [Identity.MemberId] = Identity.DirectoryId };
 
     /// <inheritdoc cref="NodeLoop.LateHeartbeats"/>
     public long LateHeartbeats => _loop.LateHeartbeats;

@@ -11,7 +11,8 @@ namespace Raft.Server.Lifecycle;
 /// returns the store to its last flush. <c>StartGate</c> decides which calls each phase admits.
 /// </summary>
 /// <param name="isFull">Whether the member's volume is full.</param>
-internal sealed class StartProgress(Node.Node node, Func<bool> isFull, ServerOptions options, TimeProvider time, ILogger logger)
+internal sealed class StartProgress(
+    Node.Node node, RestoreJump jump, Func<bool> isFull, ServerOptions options, TimeProvider time, ILogger logger)
 {
     private const int ElectionTimeoutsMin = 3;
 
@@ -49,7 +50,7 @@ internal sealed class StartProgress(Node.Node node, Func<bool> isFull, ServerOpt
     {
         try
         {
-            var catchingUp = node.CatchUpAsync();
+            var catchingUp = CatchUpAsync(stop);
             while (!catchingUp.IsCompleted)
             {
                 Publish(await AssessAsync().WaitAsync(stop));
@@ -66,6 +67,12 @@ internal sealed class StartProgress(Node.Node node, Func<bool> isFull, ServerOpt
         }
     }
 
+    private async Task CatchUpAsync(CancellationToken stop)
+    {
+        await node.CatchUpAsync();
+        await jump.CompleteAsync(stop);
+    }
+
     private async Task<StartPhase> AssessAsync()
     {
         var status = node.Status;
@@ -80,7 +87,7 @@ internal sealed class StartProgress(Node.Node node, Func<bool> isFull, ServerOpt
         // A new member that has applied nothing would serve an empty store, in which authentication is off.
         if (consensus.Applied == LogIndex.Zero || await _accessChanges.HasUnappliedChangeAsync())
             return StartPhase.StuckWithOutdatedAccess;
-        if (_hasReceivedMissedEntries)
+        if (_hasReceivedMissedEntries && (status.IsHalted || !jump.IsPending))
             return StartPhase.Stuck;
 
         // A full volume can keep a change of access out of the log. If the other members work, no repair needs this one.

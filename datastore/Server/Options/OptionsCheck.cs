@@ -14,7 +14,7 @@ internal static class OptionsCheck
     public static ServerOptions Complete(ServerOptions options, List<string> problems)
     {
         options = ListenOverlap.Resolve(AddDefaults(options), problems);
-        problems.Require(options.Name.Length > 0, "--name must not be empty");
+        CheckIdentity(options, problems);
         problems.Require(options.ListenClientUrls.Count > 0, "--listen-client-urls must contain at least one URL");
         problems.Require(options.ListenPeerUrls.Count > 0, "--listen-peer-urls must contain at least one URL");
         problems.Require(
@@ -48,6 +48,20 @@ internal static class OptionsCheck
             !options.RequiresAuth || (options.ClientTls.DemandsCertificate && options.ListenClientUrls.Any(url => url.Scheme == "https")),
             "--require-auth requires --trusted-ca-file and https in --listen-client-urls, or no client could enable authentication");
         CheckTls(problems, "peer-", "peer-", "--listen-peer-urls", options.PeerTls, options.ListenPeerUrls);
+        return options;
+    }
+
+    /// <summary>Like <see cref="Complete"/>, but checks only the settings that identify the member and its cluster.</summary>
+    public static ServerOptions CompleteIdentity(ServerOptions options, List<string> problems)
+    {
+        options = AddDefaults(options);
+        CheckIdentity(options, problems);
+        return options;
+    }
+
+    private static void CheckIdentity(ServerOptions options, List<string> problems)
+    {
+        problems.Require(options.Name.Length > 0, "--name must not be empty");
 
         // The initial cluster matters only at the first start.
         if (options.InitialClusterState == InitialClusterState.New && !DataDirectory.IsInitialized(options.DataDirectory))
@@ -60,8 +74,6 @@ internal static class OptionsCheck
                 $"--initial-cluster must contain {options.Name} with the URLs of --initial-advertise-peer-urls "
                 + $"({string.Join(',', advertised)})");
         }
-
-        return options;
     }
 
     /// <summary>

@@ -29,8 +29,7 @@ internal static class OptionsReader
             return (null, 0);
         }
 
-        var ownFile = flags.ConfigFile is [_, ..] ? flags.ConfigFile : Variables.Read(environment, $"{OwnPrefix}CONFIG_FILE");
-        var path = ownFile is [_, ..] ? ownFile : Variables.Read(environment, $"{EtcdPrefix}CONFIG_FILE");
+        var (path, isOwnFile) = FindFile(flags, environment);
         var file = path is [_, ..] ? new ConfigurationFile(path, problems).Read() : [];
         var own = ReadVariables(OwnPrefix, environment);
         var etcd = ReadVariables(EtcdPrefix, environment);
@@ -42,15 +41,13 @@ internal static class OptionsReader
         }
 
         var directory = FindDataDirectory(flags.Values, own, file, etcd);
-        var quoted = directory.KeepsQuotes ? new GivenValue(directory, "--data-dir") : null;
-        var options = Combine(
-            setting => (setting.Name == "data-dir" ? quoted : null) ?? Find(setting.Name, flags.Values, own, file, etcd), problems);
+        var options = Combine(setting => Select(setting, flags.Values, own, file, etcd), problems);
         if (problems.Count == 0)
         {
             // The released versions ignored ETCD_* variables, and read an empty flag as "true".
             string? Released(string name) => flags.Values.GetValueOrDefault(name) is { Text: "" }
                 ? "true"
-                : Find(name, flags.Values, own, path == ownFile ? file : [])?.Text;
+                : Find(name, flags.Values, own, isOwnFile ? file : [])?.Text;
 
             // With a file, etcd ignores its flags and variables.
             string? OfEtcd(string name) => (path is [_, ..] ? Find(name, file) : Find(name, flags.Values, etcd))?.Text;
@@ -59,7 +56,7 @@ internal static class OptionsReader
                 FormerDataDirectory = Released("data-dir") ?? $"{Released("name") ?? "default"}.raft",
                 EtcdDataDirectory = OfEtcd("data-dir") ?? $"{OfEtcd("name") ?? "default"}.etcd",
             };
-            var notice = quoted is not null ? directory.QuotesWarning : DescribeLeadingQuote(options.DataDirectory);
+            var notice = directory.KeepsQuotes ? directory.QuotesWarning : DescribeLeadingQuote(options.DataDirectory);
             return (notice is null ? options : options.WithNotice(notice), 0);
         }
 
@@ -69,8 +66,27 @@ internal static class OptionsReader
         return (null, BadSettings);
     }
 
+    /// <summary>Reads some settings from the same sources as the server. The others keep their defaults.</summary>
+    /// <exception cref="SettingException">The settings are invalid.</exception>
+    public static ServerOptions ReadOnly(string[] names, string[] arguments, Func<string, string?> environment)
+    {
+        var problems = new List<string>();
+        var flags = new FlagParser(arguments, problems);
+        var file = FindFile(flags, environment).Path is [_, ..] path ? new ConfigurationFile(path, problems).Read() : [];
+        var (own, etcd) = (ReadVariables(OwnPrefix, environment), ReadVariables(EtcdPrefix, environment));
+        var options = Apply(setting => names.Contains(setting.Name) ? Select(setting, flags.Values, own, file, etcd) : null, problems);
+        options = problems.Count == 0 ? OptionsCheck.CompleteIdentity(options, problems) : options;
+        return problems.Count == 0 ? options : throw new SettingException(string.Join("; ", problems));
+    }
+
     /// <summary>Applies the given values and the defaults. Appends any validation errors to the list.</summary>
     public static ServerOptions Combine(Func<Setting, GivenValue?> find, List<string> problems)
+    {
+        var options = Apply(find, problems);
+        return problems.Count == 0 ? OptionsCheck.Complete(options, problems) : options;
+    }
+
+    private static ServerOptions Apply(Func<Setting, GivenValue?> find, List<string> problems)
     {
         var options = new ServerOptions();
         foreach (var setting in SettingList.All)
@@ -88,7 +104,7 @@ internal static class OptionsReader
             }
         }
 
-        return problems.Count == 0 ? OptionsCheck.Complete(options, problems) : options;
+        return options;
     }
 
     /// <summary>Returns the variables that look like settings, but are none.</summary>
@@ -104,6 +120,16 @@ internal static class OptionsReader
         ? $"The data directory begins with a quote, so it is {Path.GetFullPath(directory)}. If you meant another one, stop the member, "
             + "and remove the quotes"
         : null;
+
+    private static (string? Path, bool IsOwn) FindFile(FlagParser flags, Func<string, string?> environment) =>
+        (flags.ConfigFile is [_, ..] ? flags.ConfigFile : Variables.Read(environment, $"{OwnPrefix}CONFIG_FILE")) is [_, ..] own
+            ? (own, true)
+            : (Variables.Read(environment, $"{EtcdPrefix}CONFIG_FILE"), false);
+
+    private static GivenValue? Select(Setting setting, params Dictionary<string, GivenValue>[] sources) =>
+        setting.Name == "data-dir" && FindDataDirectory(sources) is { KeepsQuotes: true } quoted
+            ? new GivenValue(quoted, "--data-dir")
+            : Find(setting.Name, sources);
 
     private static GivenValue? Find(string name, params Dictionary<string, GivenValue>[] sources) =>
         sources.Select(source => source.GetValueOrDefault(name)).FirstOrDefault(value => value is { Text.Length: > 0 });

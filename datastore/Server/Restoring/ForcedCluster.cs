@@ -70,7 +70,9 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, Audi
             throw new CannotStartException("--force-new-cluster: this member was removed, or has received no data. Use another member.");
         }
 
-        if (status.Configuration.Learners.Count == 0 && status.Configuration.Voters.SetEquals([new MemberId(host.Identity!.MemberId)]))
+        // The only voter has all committed entries, so it loses no history.
+        var isOnlyVoter = status.Configuration.Voters.SetEquals([new MemberId(host.Identity!.MemberId)]);
+        if (isOnlyVoter && status.Configuration.Learners.Count == 0)
         {
             return;
         }
@@ -81,6 +83,7 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, Audi
             ClusterId = host.Identity!.ClusterId,
             NewClusterId = identity.ClusterId,
             LastLogIndex = status.Last.Index.Value,
+            Jumps = !isOnlyVoter,
         };
         await host.FormClusterAsync(
             identity, static () => { }, directory => PrepareAsync(directory, identity, request, isListening: false), default);
@@ -125,7 +128,7 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, Audi
         var (_, entries) = await member.Node.ReadLogAsync(new(state.Position.LogIndex + 1), new(request.LastLogIndex), long.MaxValue)
             ?? throw BootstrapErrors.Precondition("the log was compacted during the call");
         state.Replay(entries.Select(EntryMapping.ToWire), new ReplayTarget());
-        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), request.RevisionBump, keepsStandby: true);
+        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), request.Jumps ? null : request.RevisionBump, keepsStandby: true);
 
         // Check again, because the member may have acknowledged further entries to a leader in the meantime.
         if (!await member.Node.StopIfAsync(status => !isListening || FindProblem(status, request) is null))

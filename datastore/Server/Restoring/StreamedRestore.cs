@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Raft.Backup;
 using Raft.Node;
+using Raft.Protocol;
 using Raft.Protocol.V1;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
@@ -115,14 +116,14 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
         }
 
         var end = (await requests.TakeAsync(Part.End, cancellationToken)).End;
-        var bump = end.RevisionBump;
-        BootstrapErrors.CheckRevisionBump(bump);
+        BootstrapErrors.CheckRevisionBump(end.RevisionBump);
         state.EnsureReached(target);
         var position = state.Position;
+        var bump = end.Jumps ? RevisionJump.BumpOf(position.Revision, DateTimeOffset.UtcNow) : end.RevisionBump;
         var keepsStandby = end.KeepsStandby || start.Format == Format.Source;
         await state.FormClusterAsync(InitialIdentity.GetMembers(identity), bump, end.RootUser, keepsStandby);
         logger.BackupRestored(position.Revision, position.LogIndex, bump);
-        return new() { Restored = position, NotedRevisions = { state.NotedRevisions.ToDictionary() } };
+        return new() { Restored = position };
     }
 
     private static void CheckSpace(string directory, RestoreStart start)

@@ -26,6 +26,9 @@ internal sealed class MaintenanceService(
 {
     private const int RewriteAttempts = 4;
 
+    /// <summary>How long a snapshot waits for the latest writes. That is enough for an election.</summary>
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(4);
+
     private static readonly TimeSpan RewriteRetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>How long <see cref="Defragment"/> waits for a leader to be elected. By default, etcdctl waits 5 s in total.</summary>
@@ -158,7 +161,7 @@ internal sealed class MaintenanceService(
     public override Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context) =>
         HashAsync(host.Require(), request.Revision, context);
 
-    /// <summary>Sends this member's data in etcd's format. As in etcd, the call does not need a quorum.</summary>
+    /// <summary>Sends this member's data in etcd's format. As in etcd, the call also works without a quorum.</summary>
     public override async Task Snapshot(
         SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
@@ -167,6 +170,7 @@ internal sealed class MaintenanceService(
         using var canceled = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         try
         {
+            await CatchUpBrieflyAsync(member, Call.Of(context).Deadline, canceled.Token);
             await exports.SendAsync(
                 Call.Of(context).Caller, member.Node.Store,
                 () => member.Pace.Begin(StorePace.GetYieldTime(Call.Of(context).Deadline.Remaining), canceled.Token),
@@ -236,5 +240,19 @@ internal sealed class MaintenanceService(
         RpcErrors.ThrowIfError(result.Error);
         result.Response!.Header = member.CompleteHeader(result.Response.Header);
         return result.Response;
+    }
+
+    /// <summary>A member that cannot catch up continues with its own data, because a snapshot is how people rescue that.</summary>
+    private async Task CatchUpBrieflyAsync(RunningMember member, CallDeadline deadline, CancellationToken cancellation)
+    {
+        var timeout = deadline.Remaining / 2 is { } half && half < CatchUpTimeout ? half.Duration() : CatchUpTimeout;
+        try
+        {
+            await member.Node.CatchUpAsync().WaitAsync(timeout, cancellation);
+        }
+        catch (Exception error) when (error is TimeoutException or RequestRejectedException)
+        {
+            logger.SavingOldState(member.Node.Store.Revision);
+        }
     }
 }

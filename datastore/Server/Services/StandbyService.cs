@@ -5,6 +5,7 @@ using Grpc.Core;
 using Raft.KeyValue;
 using Raft.KeyValue.Standby;
 using Raft.Node;
+using Raft.Protocol;
 using Raft.Protocol.V1;
 using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
@@ -26,9 +27,9 @@ internal sealed class StandbyService(MemberHost host, ServerOptions options, Pro
         var member = host.Require();
         RpcErrors.ThrowIfError(request.ClusterId == member.Identity.ClusterId ? CheckKeySizes(request) : StandbyErrors.OtherCluster);
         if (request.HasForceAtRevision)
-            await RequireSilentSourceAsync(member, context);
-
-        await proposer.ProposeAsync<IMessage>(member, new() { Standby = request }, context);
+            await ForceAsync(member, request, context);
+        else
+            await proposer.ProposeAsync<IMessage>(member, new() { Standby = request }, context);
         if (request.HasFreeze)
             await WaitUntilRenewalsStopAsync(member, context.CancellationToken);
         return member.DescribeStandby(time);
@@ -48,12 +49,20 @@ internal sealed class StandbyService(MemberHost host, ServerOptions options, Pro
             ? StoreError.KeyTooLarge
             : null;
 
-    /// <summary>The state machine lets a stalled standby pass, because released log entries must keep their results.</summary>
-    private async Task RequireSilentSourceAsync(RunningMember member, ServerCallContext context)
+    private async Task ForceAsync(RunningMember member, StandbyChange request, ServerCallContext context)
     {
+        // The state machine lets a stalled standby pass, because released log entries must keep their results.
         await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
         var status = member.DescribeStandby(time);
         RpcErrors.ThrowIfError(status.State.HasSourceAt(status.NowUnixMs) ? StandbyErrors.SourceRuns : null);
+
+        var known = Math.Max(status.Header.Revision, status.State.IsStandby ? status.State.Report?.SourceRevision ?? 0 : 0);
+        var revision = RevisionJump.After(known, time.GetUtcNow());
+        var isOneEntry = status.ClusterVersion >= ClusterVersion.RevisionJumps;
+        request.ForcedRevision = isOneEntry ? revision : 0;
+        await proposer.ProposeAsync<IMessage>(member, new() { Standby = request }, context);
+        if (!isOneEntry)
+            await member.Actions.RaiseRevisionAsync(revision);
     }
 
     /// <summary>The leader renews leases without waiting for its store, so it can learn of the freeze later than this member.</summary>

@@ -3,7 +3,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Raft.Backup;
-using Raft.Client.Settings;
 using Raft.Server.Options;
 
 namespace Raft.Server.Snapshots;
@@ -18,7 +17,7 @@ internal static class SnapshotCommands
     private const int CannotRestore = 65;
 
     private static readonly string[] MemberSettings =
-        ["name", "data-dir", "initial-cluster", "initial-cluster-token", "initial-advertise-peer-urls"];
+        ["name", "data-dir", "initial-cluster", "initial-cluster-token", "initial-advertise-peer-urls", "listen-peer-urls"];
 
     /// <summary>Runs a command and returns its exit code.</summary>
     /// <param name="arguments">The arguments after the command name.</param>
@@ -31,7 +30,7 @@ internal static class SnapshotCommands
         {
             var command = new Command(Name, "Inspects and restores files created by 'etcdctl snapshot save', and salvages data.")
             {
-                Restore(environment, output, error),
+                Restore(environment, output),
                 Status(output),
                 Salvage(output, error),
             };
@@ -64,16 +63,18 @@ internal static class SnapshotCommands
         }
     }
 
-    private static Command Restore(Func<string, string?> environment, TextWriter output, TextWriter error)
+    private static Command Restore(Func<string, string?> environment, TextWriter output)
     {
         var settings = SettingList.All.Where(setting => MemberSettings.Contains(setting.Name))
             .ToDictionary(
                 setting => setting.Name, setting => new Option<string>("--" + setting.Name) { Description = setting.Description });
         var file = File();
         var skip = new Option<bool>("--skip-hash-check") { Description = "Accept a file with a wrong or missing SHA-256 checksum." };
-        var bump = new Option<long>("--bump-revision")
+        var configFile = new Option<string>("--config-file") { Description = "The configuration file with the member's settings." };
+        var bump = new Option<long?>("--bump-revision")
         {
-            Description = "Amount to add to the revision, so that no revision is used twice. Requires --mark-compacted.",
+            Description = "Amount to add to the revision, with --mark-compacted. 0 keeps the revision and the history. By default, the "
+                + "revision jumps to the clock at the first start, so that none is used twice.",
         };
         var mark = new Option<bool>("--mark-compacted")
         {
@@ -84,7 +85,7 @@ internal static class SnapshotCommands
             "Restores a snapshot into a data directory for a new cluster. Run it for each initial member with the same "
             + "settings.")
         {
-            file, skip, bump, mark, Ignored("--wal-dir"), Ignored("--initial-memory-map-size"), Ignored("--write-out"),
+            file, configFile, skip, bump, mark, Ignored("--wal-dir"), Ignored("--initial-memory-map-size"), Ignored("--write-out"),
         };
         foreach (var setting in settings.Values)
         {
@@ -100,18 +101,25 @@ internal static class SnapshotCommands
                     $"--bump-revision (1 to {RestoredState.RevisionBumpMax}) and --mark-compacted must be specified together.");
             }
 
-            var options = Options(setting => settings.TryGetValue(setting.Name, out var option)
-                ? parsed.GetValue(option) ?? Variables.Read(environment, Setting.ToVariable(OptionsReader.OwnPrefix, setting.Name))
-                : null);
+            string[] flags =
+            [
+                .. from option in settings.Values.Append(configFile)
+                   where parsed.GetValue(option) is not null
+                   select $"{option.Name}={parsed.GetValue(option)}",
+            ];
+            var options = OptionsReader.ReadOnly(MemberSettings, flags, environment);
             var path = parsed.GetValue(file)!;
             var (identity, revision) = await SnapshotRestore.RunAsync(new(options, path, parsed.GetValue(skip), revisionBump));
             await output.WriteLineAsync(
                 $"Restored '{path}' at revision {revision} into '{options.DataDirectory}': member {identity.MemberId:x} of the new cluster "
                 + $"{identity.ClusterId:x}.");
-            var larger = Math.Max(2 * revisionBump, SnapshotSalvage.DefaultBump);
-            await error.WriteLineAsync(
-                "Note: only if clients have seen a later revision, as after an earlier restore of this file, restore each member again "
-                + $"with a larger bump, such as --bump-revision={larger} --mark-compacted. Their watches would otherwise miss writes.");
+            await output.WriteLineAsync($"Members: {string.Join(", ", identity.InitialMembers.Select(Describe))}");
+            if (revisionBump is null)
+            {
+                await output.WriteLineAsync(
+                    "At its first start, the cluster jumps to a higher revision and drops its history, so that watchers reload. If no "
+                    + "client has seen a later revision, --bump-revision=0 keeps both.");
+            }
         });
         return command;
     }
@@ -143,10 +151,9 @@ internal static class SnapshotCommands
         var directory = new Argument<string>("data-dir") { Description = "The data directory of a stopped member. It is only read." };
         var file = new Argument<string?>("file") { Description = "The snapshot file to create.", Arity = ArgumentArity.ZeroOrOne };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only print the reached state, to compare members. Takes no file." };
-        var bump = new Option<long>("--bump-revision")
+        var bump = new Option<long?>("--bump-revision")
         {
-            Description = "Amount to add to the revision in the file, so that no revision is used twice. Only 0 keeps the history.",
-            DefaultValueFactory = _ => SnapshotSalvage.DefaultBump,
+            Description = "Amount to add to the revision in the file. Only 0 keeps the history. By default, it jumps to the clock.",
         };
         var command = new Command(
             "salvage",
@@ -180,11 +187,5 @@ internal static class SnapshotCommands
 
     private static Argument<string> File() => new("file") { Description = "A snapshot of this server or of etcd." };
 
-    /// <summary>Builds server options from the command's settings and validates them in the same way as at server startup.</summary>
-    private static ServerOptions Options(Func<Setting, string?> given)
-    {
-        var problems = new List<string>();
-        var options = OptionsReader.Combine(setting => given(setting) is { } text ? new(text, $"--{setting.Name}") : null, problems);
-        return problems.Count == 0 ? options : throw new SettingException(string.Join("; ", problems));
-    }
+    private static string Describe(Storage.InitialMember member) => $"{member.Name} ({string.Join(' ', member.PeerUrls)})";
 }

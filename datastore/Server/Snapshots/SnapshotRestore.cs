@@ -15,8 +15,11 @@ namespace Raft.Server.Snapshots;
 /// <summary>The settings for restoring a snapshot.</summary>
 /// <param name="Options">The member name, data directory, peer URLs, initial members and cluster token.</param>
 /// <param name="SkipHashCheck">Whether to accept a snapshot with a wrong or missing SHA-256 checksum.</param>
-/// <param name="RevisionBump">The amount to add to the revision. If positive, all earlier revisions are marked as compacted.</param>
-internal sealed record RestoreSettings(ServerOptions Options, string SnapshotPath, bool SkipHashCheck, long RevisionBump);
+/// <param name="RevisionBump">
+/// The amount to add to the revision. If positive, all earlier revisions are marked as compacted. If null, the revision jumps at the first
+/// start.
+/// </param>
+internal sealed record RestoreSettings(ServerOptions Options, string SnapshotPath, bool SkipHashCheck, long? RevisionBump);
 
 /// <summary>
 /// Restores a snapshot into the data directory for an initial member of a new cluster. The directory is filled in place, because it
@@ -70,7 +73,7 @@ internal static class SnapshotRestore
             CultureInfo.InvariantCulture, $"{settings.Options.InitialClusterToken} restored {snapshot.Sha256} {settings.RevisionBump}"),
         });
 
-    private static async Task<long> FillAsync(DataDirectory directory, MemberIdentity identity, SnapshotFile snapshot, long revisionBump)
+    private static async Task<long> FillAsync(DataDirectory directory, MemberIdentity identity, SnapshotFile snapshot, long? revisionBump)
     {
         using var replacement = directory.BeginReplacement(identity, new LogOptions());
         long revision;

@@ -14,11 +14,9 @@ namespace Raft.Server.Snapshots;
 /// </summary>
 /// <param name="directory">The data directory, which is only read.</param>
 /// <param name="file">The file to create, or null for a dry run.</param>
-internal sealed class SnapshotSalvage(string directory, string? file, long revisionBump, TextWriter output, TextWriter error)
+/// <param name="revisionBump">The amount to add to the revision, or null to jump.</param>
+internal sealed class SnapshotSalvage(string directory, string? file, long? revisionBump, TextWriter output, TextWriter error)
 {
-    /// <summary>Exceeds the number of writes that a salvage is expected to lose.</summary>
-    public const long DefaultBump = 1_000_000_000;
-
     public const long BumpMax = 1_000_000_000_000;
 
     /// <summary>Holds the copy of the store. It is on the volume of the file, so that the complete file can be moved into place.</summary>
@@ -102,7 +100,9 @@ internal sealed class SnapshotSalvage(string directory, string? file, long revis
         File.Move(unfinished, path, overwrite: false);
         new RealDisk(_parent).SyncDirectory();
         return $"Wrote '{path}' with the keys, leases, users, roles and quotas. Client sessions and alarms are not included.\n"
-            + $"A cluster that is restored from it starts at revision {revision}{(revisionBump > 0 ? ", without the history" : "")}.";
+            + (revisionBump == 0
+                ? $"The file has revision {revision}, with the history. To keep both, also restore it with --bump-revision=0."
+                : $"A cluster that is restored from it starts at revision {revision} or later, without the history.");
     }
 
     private static string Describe(MemberIdentity? identity, SalvageSummary summary)

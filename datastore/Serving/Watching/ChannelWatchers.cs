@@ -168,6 +168,19 @@ internal sealed class ChannelWatchers(
         }
     }
 
+    /// <summary>
+    /// Sends the watchers that wait for a skipped revision to the history, which cancels them. Their clients know revisions of another
+    /// cluster. A watcher that waits for the first of them has missed nothing.
+    /// </summary>
+    public void UnsyncSkipped(long first, long last)
+    {
+        foreach (var watcher in _watchers.Values.Where(watcher => watcher.IsSynced && watcher.Next > first && watcher.Next <= last))
+        {
+            synced.Remove(watcher);
+            OnUnsynced(watcher);
+        }
+    }
+
     /// <summary>Called when a watcher has become unsynced.</summary>
     public void OnUnsynced(Watcher watcher)
     {

@@ -8,7 +8,8 @@ namespace Raft.Serving.Watching;
 
 /// <summary>Watchers that receive events as they are committed. The <see cref="WatchHub"/> lock protects this class.</summary>
 /// <param name="revision">The current revision of the store.</param>
-internal sealed class SyncedWatchers(WatchLimits limits, long revision)
+/// <param name="onSkipped">Receives the first and the last of some revisions that have no events, as after a raise.</param>
+internal sealed class SyncedWatchers(WatchLimits limits, long revision, Action<long, long> onSkipped)
 {
     private readonly WatchIndex _index = new();
 
@@ -62,13 +63,15 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
         {
             for (var i = 0; i < events.Count; i++)
             {
+                SkipTo(events[i].Revision - 1);
+                Revision = Math.Max(Revision, events[i].Revision);
                 Match(events[i], view);
                 if (i + 1 == events.Count || events[i + 1].Revision != events[i].Revision)
                     StageRevision();
             }
 
             view?.Dispose();
-            Revision = Math.Max(Revision, revision);
+            SkipTo(revision);
         }
 
         Flush();
@@ -77,6 +80,14 @@ internal sealed class SyncedWatchers(WatchLimits limits, long revision)
         var channels = _awaitingProgress.Where(static channel => !channel.IsClosed).ToList();
         _awaitingProgress.Clear();
         channels.ForEach(static channel => channel.TrySendProgress());
+    }
+
+    private void SkipTo(long last)
+    {
+        if (last <= Revision)
+            return;
+        onSkipped(Revision + 1, last);
+        Revision = last;
     }
 
     private void Match(StoreEvent change, StoreView? view)

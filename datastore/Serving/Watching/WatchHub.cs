@@ -63,7 +63,7 @@ public sealed class WatchHub
         _store = store;
         _budget = new WatchBudget(limits);
         _published = new PublishedEvents(_budget, store);
-        _synced = new SyncedWatchers(limits, store.Revision);
+        _synced = new SyncedWatchers(limits, store.Revision, HandleSkipped);
         _unsynced = new UnsyncedWatchers(limits, _synced, () => WakeCatchUp());
         _reader = new HistoryReader(limits);
     }
@@ -253,5 +253,11 @@ public sealed class WatchHub
             _channels.Remove(channel);
             Interlocked.Decrement(ref _channelCount);
         }
+    }
+
+    private void HandleSkipped(long first, long last)
+    {
+        foreach (var channel in _channels)
+            channel.UnsyncSkipped(first, last);
     }
 }

@@ -109,9 +109,12 @@ public sealed class EtcdLauncherTests : IDisposable
         await Client(cluster).PutAsync(new() { Key = Key });
         await Task.WhenAll(cluster.Members.Select(member => member.Process!.TerminateAsync()));
 
+        var before = Protocol.RevisionJump.RevisionAt(DateTimeOffset.UtcNow);
         cluster.Start(cluster.Members[0], "new", "--force-new-cluster");
 
         await AssertHasKeyAsync(cluster);
+        var revision = (await Client(cluster).RangeAsync(new() { Key = Key })).Header.Revision;
+        Assert.InRange(revision, before, Protocol.RevisionJump.RevisionAt(DateTimeOffset.UtcNow));
         await cluster.AddLearnerAsync();
         await cluster.Members[0].Process!.TerminateAsync();
         cluster.Restart(cluster.Members[0]); // with the flag

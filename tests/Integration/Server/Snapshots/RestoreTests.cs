@@ -91,11 +91,97 @@ public sealed class RestoreTests : IDisposable
     public async Task Keeps_the_revisions_and_the_history_if_the_revision_is_not_bumped()
     {
         await SaveAsync();
-        await using var cluster = await StartRestoredAsync(1);
+        await using var cluster = await StartRestoredAsync(1, "--bump-revision=0");
         var kv = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
 
         Assert.Equal("1", (await kv.RangeAsync(new() { Key = Bytes("a"), Revision = 2 })).Kvs[0].Value.ToStringUtf8());
         Assert.Equal(4, (await kv.PutAsync(new() { Key = Bytes("a") })).Header.Revision);
+    }
+
+    [Fact]
+    [Trait("Needs", "programs")]
+    public async Task By_default_all_members_jump_to_the_clock_once_before_they_serve()
+    {
+        await SaveAsync();
+        var before = Protocol.RevisionJump.RevisionAt(DateTimeOffset.UtcNow);
+        await using var cluster = await StartRestoredAsync(3);
+
+        var revisions = await ReadRevisionsAsync();
+        Assert.InRange(Assert.Single(revisions), before, Protocol.RevisionJump.RevisionAt(DateTimeOffset.UtcNow));
+        foreach (var member in cluster.Members)
+            await member.Process!.KillAsync();
+        cluster.StartAll();
+        await cluster.WaitUntilReadyAsync();
+        Assert.Equal(revisions, await ReadRevisionsAsync());
+
+        async Task<HashSet<long>> ReadRevisionsAsync() =>
+        [
+            .. await Task.WhenAll(cluster.Members.Select(async member =>
+                (await new KV.KVClient(cluster.GetChannel(member)).RangeAsync(new() { Key = Bytes("a"), Serializable = true }))
+                .Header.Revision)),
+        ];
+    }
+
+    [Theory]
+    [InlineData("ETCD_INITIAL_CLUSTER")]
+    [InlineData("RAFT_CONFIG_FILE")]
+    [InlineData("ETCD_CONFIG_FILE")]
+    [Trait("Needs", "programs")]
+    public async Task Reads_the_members_from_the_same_sources_as_the_server(string variable)
+    {
+        const string Members = "a=http://127.0.0.1:1,b=http://127.0.0.1:2";
+        await SaveAsync();
+        var file = Path.Combine(_folder.FullName, "settings.yaml");
+        await File.WriteAllTextAsync(file, $"initial-cluster: {Members}\nclient-transport-security: {{cert-file: /absent}}\n", Stop);
+        Dictionary<string, string> variables = new()
+        {
+            [variable] = variable.EndsWith("FILE", StringComparison.Ordinal) ? file : Members,
+            ["ETCD_NAME"] = "a",
+            ["ETCD_LISTEN_PEER_URLS"] = "http://127.0.0.1:1",
+            ["ETCD_DATA_DIR"] = Target,
+        };
+
+        await using var restore = ChildProcess.Start(ServerProgram.Raft.Path, ["snapshot", "restore", Snapshot], variables);
+
+        Assert.True(await restore.WaitForExitAsync() == 0, restore.Output);
+        Assert.Contains($"into '{Target}'", restore.Output, StringComparison.Ordinal);
+        Assert.Contains("b (http://127.0.0.1:2)", restore.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Needs", "programs")]
+    public async Task A_member_that_was_restored_alone_starts_only_with_settings_that_list_no_other_member()
+    {
+        await SaveAsync();
+        await using var cluster = new LocalCluster(ServerProgram.Raft, size: 2);
+        var member = cluster.Members[0];
+        Assert.Equal(0, (await ServerCommand.RunAsync("snapshot", "restore", Snapshot, $"--data-dir={member.DataDirectory}")).ExitCode);
+
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            cluster.Start(member);
+            Assert.NotEqual(0, await member.Process!.WaitForExitAsync());
+            Assert.Contains("would form separate clusters", member.Process.Output, StringComparison.Ordinal);
+        }
+
+        cluster.Members.RemoveAt(1);
+        cluster.Start(member);
+        await cluster.WaitUntilReadyAsync();
+        Assert.Equal("a\n2\n", await Etcdctl.RunAsync(member.ClientUrl, "get", "a"));
+    }
+
+    [Fact]
+    [Trait("Needs", "programs")]
+    public async Task A_member_refuses_to_start_if_a_script_has_put_the_data_of_etcd_into_its_directory()
+    {
+        await SaveAsync();
+        Assert.Equal(0, (await RestoreAsync()).ExitCode);
+        Directory.CreateDirectory(Path.Combine(Target, "member"));
+
+        var (exitCode, output) = await ServerCommand.RunAsync($"--data-dir={Target}");
+
+        Assert.NotEqual(0, exitCode);
+        Assert.Contains($"snapshot restore {Target}/member/snap/db", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -141,7 +227,7 @@ public sealed class RestoreTests : IDisposable
             var (exitCode, output) = await RestoreAsync(settings);
             Assert.True(exitCode == 0, output);
             Directory.Delete(Target, recursive: true);
-            return output[output.LastIndexOf("cluster", StringComparison.Ordinal)..];
+            return output.Split('\n')[0].Split("cluster")[^1];
         }
     }
 
@@ -344,7 +430,7 @@ public sealed class RestoreTests : IDisposable
                 $"--initial-cluster={string.Join(',', cluster.Members.Select(other => $"{other.Name}={other.PeerUrl}"))}", .. further,
             ]);
             Assert.True(exitCode == 0, output);
-            Assert.Contains("as after an earlier restore of this file", output, StringComparison.Ordinal);
+            Assert.Contains($"{cluster.Members[0].Name} ({cluster.Members[0].PeerUrl})", output, StringComparison.Ordinal);
         }
 
         cluster.StartAll();

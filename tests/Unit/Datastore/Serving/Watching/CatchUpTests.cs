@@ -157,6 +157,27 @@ public sealed class CatchUpTests
         Assert.DoesNotContain(after.Messages, message => message.IsCanceled);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_raise_cancels_only_the_watchers_whose_start_it_skips(bool dispatchesEachCommit)
+    {
+        using var fixture = new WatchFixture();
+        fixture.PutMany("a", 3);
+        var (current, skipped, later) = (fixture.Open("a", start: 0), fixture.Open("a", start: 60), fixture.Open("a", start: 101));
+
+        fixture.Dispatches = dispatchesEachCommit;
+        fixture.Raise(100);
+        fixture.PutMany("a", 1);
+        fixture.Hub.Dispatch();
+        fixture.CatchUp(current, skipped, later);
+
+        Assert.Equal((true, 100), (skipped.Messages[^1].IsCanceled, skipped.Messages[^1].CompactRevision));
+        Assert.Empty(skipped.Revisions);
+        Assert.Equal([101], current.Revisions);
+        Assert.Equal([101], later.Revisions);
+    }
+
     [Fact]
     public void Sends_a_requested_progress_notification_when_all_watchers_have_caught_up()
     {

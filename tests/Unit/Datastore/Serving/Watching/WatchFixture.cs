@@ -45,6 +45,8 @@ internal sealed class WatchFixture : IDisposable
             _store.CompactStep(1000);
     }
 
+    public void Raise(long revision) => Do(new Protocol.V1.RaiseRevisionRequest { Revision = revision });
+
     public void ResetForRestore(long revisionBump)
     {
         var transaction = _store.Begin();

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+namespace Raft.Protocol;
+
+/// <summary>
+/// The rule that keeps a recovery from using a revision twice. The lost history is unknown, but time has passed since it was written, so
+/// the revision jumps to the clock. <c>docs/guarantees.md</c> states the assumptions.
+/// </summary>
+public static class RevisionJump
+{
+    /// <summary>More revisions than a cluster is expected to lose. The clock needs almost three hours for them.</summary>
+    public const long Margin = 1_000_000_000;
+
+    /// <summary>A clock beyond this, in the year 2048, counts as wrong. Revisions must stay below 10^14, as Lua prints 14 digits.</summary>
+    private const long ClockMax = 90_000_000_000_000;
+
+    private static readonly DateTimeOffset Epoch = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    /// <summary>No cluster keeps up a higher rate of writes than one per unit.</summary>
+    private static readonly TimeSpan Unit = TimeSpan.FromMicroseconds(10);
+
+    /// <summary>Returns the revision at which a recovered cluster continues.</summary>
+    /// <param name="known">The highest revision that is known to have existed.</param>
+    public static long After(long known, DateTimeOffset now) => RevisionAt(now) is var clock && clock > known ? clock : known + Margin;
+
+    /// <summary>Returns the amount that takes a store to <see cref="After"/>.</summary>
+    public static long BumpOf(long revision, DateTimeOffset now) => After(revision, now) - revision;
+
+    /// <summary>Returns the revision that the clock stands for, or 0 if the clock is obviously wrong.</summary>
+    public static long RevisionAt(DateTimeOffset time) =>
+        (time - Epoch).Ticks / Unit.Ticks is > 0 and <= ClockMax and var clock ? clock : 0;
+
+    /// <summary>Returns the time at which the clock reaches a revision, or null if it never does.</summary>
+    public static DateTimeOffset? TimeOf(long revision) => revision <= ClockMax ? Epoch.AddTicks(revision * Unit.Ticks) : null;
+}

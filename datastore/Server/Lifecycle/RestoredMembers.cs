@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Server.Options;
+using Raft.Storage;
+
+namespace Raft.Server.Lifecycle;
+
+/// <summary>Keeps members that were each restored without the others from starting as separate clusters.</summary>
+internal static class RestoredMembers
+{
+    /// <summary>As in etcd, the settings may list fewer members than the restore, and may rename this one.</summary>
+    /// <exception cref="CannotStartException">The settings list another member that the restored cluster lacks.</exception>
+    public static void Check(MemberIdentity identity, ServerOptions options)
+    {
+        var restored = identity.InitialMembers;
+        var missing = options.InitialCluster
+            .Where(listed => listed.Name != options.Name)
+            .Where(listed => !restored.Any(member => member.Name == listed.Name || member.PeerUrls.Contains(listed.PeerUrl)))
+            .Select(listed => listed.Name)
+            .Distinct()
+            .ToList();
+        if (missing.Count == 0)
+            return;
+
+        throw new CannotStartException(
+            $"'{options.DataDirectory}' was restored for a cluster of {string.Join(", ", restored.Select(member => member.Name))}, but "
+            + $"--initial-cluster also lists {string.Join(", ", missing)}. The members would form separate clusters. Delete the directory, "
+            + "and restore each member with the same --initial-cluster. To start without the others, remove them from --initial-cluster.");
+    }
+}
