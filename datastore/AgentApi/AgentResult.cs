@@ -91,6 +91,9 @@ public sealed record RetentionResult(
 /// <param name="Uri">The backup or the snapshot file from which the restore started.</param>
 /// <param name="LogIndex">Index of the last restored entry in the original cluster.</param>
 /// <param name="Revision">Revision of the new cluster.</param>
-/// <param name="Warning">Set if the restore skipped a damaged backup, or if the time is ambiguous.</param>
-/// <param name="IsTimeAmbiguous">True if several states fit the target time.</param>
-public sealed record RestoreResult(string Uri, long LogIndex, long Revision, string? Warning = null, bool? IsTimeAmbiguous = null);
+/// <param name="Warning">Set if an older backup and the archive have replaced a damaged backup.</param>
+public sealed record RestoreResult(string Uri, long LogIndex, long Revision, string? Warning = null)
+{
+    /// <summary>Revision of the restored state in the original cluster.</summary>
+    public long OriginalRevision { get; init; }
+}

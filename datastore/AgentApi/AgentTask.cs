@@ -72,9 +72,9 @@ public sealed record DeleteTask(StoreSettings Store, BackupLocation Backup) : Ag
 /// <param name="Member">The peer port of the uninitialized member.</param>
 /// <param name="ClusterId">ID of the new cluster.</param>
 /// <param name="MemberId">ID of its first member.</param>
-/// <param name="BumpRevision">Added to the revision. Unless it is 0, all earlier revisions count as compacted.</param>
+/// <param name="BumpRevision">Added to the revision, or null for a jump. Unless it is 0, earlier revisions count as compacted.</param>
 public sealed record RestoreTask(
-    StoreSettings Store, RestoreOrigin Origin, MemberAccess Member, ulong ClusterId, ulong MemberId, long BumpRevision = 0) : AgentTask
+    StoreSettings Store, RestoreOrigin Origin, MemberAccess Member, ulong ClusterId, ulong MemberId, long? BumpRevision) : AgentTask
 {
     /// <summary>The operator's user, which gets the root role if the restored data enables authentication.</summary>
     public string? RootUser { get; init; }

@@ -3,9 +3,14 @@
 namespace Raft.AgentApi;
 
 /// <summary>Identifies the objects of one cluster in a store. Their names start with <c>NAMESPACE/NAME/CLUSTER-ID/</c>.</summary>
-/// <param name="ClusterId">The hexadecimal cluster ID, as in the status of the RaftCluster.</param>
+/// <param name="ClusterId">
+/// The hexadecimal cluster ID, as in the status of the RaftCluster. A later history of that ID has a suffix, starting with <c>.2</c>.
+/// </param>
 public sealed record ClusterLocation(string Namespace, string Name, string ClusterId)
 {
+    /// <summary>Returns the ID that the members report.</summary>
+    public string GetIdOfMembers() => ClusterId.Split('.')[0];
+
     public override string ToString() => $"{Namespace}/{Name}/{ClusterId}";
 }
 

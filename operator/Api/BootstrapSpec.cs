@@ -11,10 +11,11 @@ namespace Raft.Operator.Api;
     message: "set exactly one of backup, etcd, etcdSnapshot and follow")]
 public sealed class BootstrapSpec
 {
-    /// <summary>The default revision bump. It exceeds the number of writes that a restore or a recovery is expected to lose.</summary>
-    public const long DefaultBumpRevision = 1_000_000_000;
-
     public const long BumpRevisionMax = 1_000_000_000_000;
+
+    internal const string BumpRevisionDescription =
+        "Amount to add to the revision. 0 keeps the revision and the history. If unset, the revision jumps to the clock, so that none is "
+        + "used twice.";
 
     [Description("Restores a backup of a RaftCluster.")]
     public BackupBootstrapSpec? Backup { get; set; }
@@ -92,13 +93,10 @@ public sealed class BackupBootstrapSpec
         + "continues to the latest archived state.")]
     public RestoreTargetSpec? Target { get; set; }
 
-    [Description(
-        "Amount to add to the revision, so that clients notice that the state has gone back in time. Unless it is 0, all earlier "
-        + "revisions become compacted.")]
+    [Description(BootstrapSpec.BumpRevisionDescription)]
     [RangeMinimum(0)]
     [RangeMaximum(BootstrapSpec.BumpRevisionMax)]
-    [DefaultValue(BootstrapSpec.DefaultBumpRevision)]
-    public long BumpRevision { get; set; } = BootstrapSpec.DefaultBumpRevision;
+    public long? BumpRevision { get; set; }
 }
 
 /// <summary>The target of a point-in-time recovery.</summary>
@@ -167,11 +165,8 @@ public sealed class EtcdSnapshotBootstrapSpec
     [Length(minLength: 1, maxLength: 1024)]
     public string Key { get; set; } = string.Empty;
 
-    [Description(
-        "Amount to add to the revision. Set it if etcd accepted writes after the snapshot. Unless it is 0, all earlier revisions become "
-        + "compacted.")]
+    [Description(BootstrapSpec.BumpRevisionDescription)]
     [RangeMinimum(0)]
     [RangeMaximum(BootstrapSpec.BumpRevisionMax)]
-    [DefaultValue(0)]
-    public long BumpRevision { get; set; }
+    public long? BumpRevision { get; set; }
 }

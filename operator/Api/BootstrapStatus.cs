@@ -22,11 +22,8 @@ public sealed record BootstrapStatus
     [Description("Revision of this cluster after the restore.")]
     public long? Revision { get; set; }
 
-    [Description("Set if the restore skipped a damaged backup, whose writes may then be missing, or if the target time was ambiguous.")]
+    [Description("Set if an older backup and the archive have replaced a damaged backup.")]
     public string? Warning { get; set; }
-
-    [Description("True if several states fitted the target time, because clocks were wrong. The warning lists them.")]
-    public bool? AmbiguousTime { get; set; }
 
     [Description("Progress of the migration from a running etcd cluster.")]
     public BootstrapMirrorStatus? Mirror { get; set; }

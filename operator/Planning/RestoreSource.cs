@@ -7,7 +7,8 @@ namespace Raft.Operator.Planning;
 
 /// <summary>The data that a restore reads.</summary>
 /// <param name="Store">Name of the RaftBackupStore.</param>
-internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long BumpRevision)
+/// <param name="BumpRevision">Null if the revision jumps.</param>
+internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long? BumpRevision)
 {
     /// <summary>
     /// Whether the first member must be restored. This remains true if <c>spec.bootstrap</c> is removed after the restore has begun, for
@@ -26,10 +27,8 @@ internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long Bu
     {
         if (cluster.Status?.Recovery?.Backup is { } approved)
         {
-            // Each earlier recovery has also raised the revision, and clients may have seen those revisions.
-            var bump = BootstrapSpec.DefaultBumpRevision * CountRecoveriesSince(approved, cluster.Status);
             return BackupLocation.TryParse(approved.Path) is { } path
-                ? new(approved.Store, new RestoreOrigin.NamedBackup(path, new RecoveryPoint(LogIndex: approved.TargetIndex)), bump)
+                ? new(approved.Store, new RestoreOrigin.NamedBackup(path, new RecoveryPoint(LogIndex: approved.TargetIndex)), null)
                 : null;
         }
 

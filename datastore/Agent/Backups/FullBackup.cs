@@ -85,6 +85,7 @@ internal sealed class FullBackup(BackupTask task, BackupRepository repository, T
                 Clock = DateTimeOffset.FromUnixTimeMilliseconds(position.ClockUnixMs),
                 Data = data,
                 Hashes = hashes,
+                Directories = description.Directories,
             };
         }
         finally

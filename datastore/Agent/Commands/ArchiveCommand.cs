@@ -28,7 +28,7 @@ internal static class ArchiveCommand
             throw new FormatException("--max-delay must be at least 1s");
 
         _ = call.Store; // a mistake in the flags comes before a failed connection
-        var (cluster, _) = await call.ReadPositionAsync();
+        var cluster = await FindFolderAsync(call);
         while (true)
         {
             try
@@ -38,14 +38,21 @@ internal static class ArchiveCommand
             }
             catch (AgentException rejection) when (rejection.Reason == AgentFailureReason.MemberRejected)
             {
-                // After a restore, the same addresses serve a new cluster.
-                var (current, _) = await call.ReadPositionAsync();
+                // After a restore, the same addresses serve a new cluster, or a new history.
+                var current = await FindFolderAsync(call);
                 if (current == cluster)
                     throw;
                 call.Output.Say($"The members now belong to the cluster {current.ClusterId}");
                 cluster = current;
             }
         }
+    }
+
+    private static async Task<ClusterLocation> FindFolderAsync(CommandContext call)
+    {
+        var (first, _) = await call.ReadPositionAsync();
+        using var repository = call.OpenStore();
+        return await call.FindHistoryAsync(repository, first);
     }
 
     private static async Task ArchiveAsync(CommandContext call, ClusterLocation cluster, TimeSpan delay)

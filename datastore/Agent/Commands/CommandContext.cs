@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
+using Raft.Agent.Backups;
 using Raft.Agent.Layout;
 using Raft.Agent.Members;
 using Raft.AgentApi;
@@ -108,7 +109,7 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
             terminal.Write(text);
     }
 
-    /// <summary>Asks the running cluster for its ID and its log index, and returns the place for its backups.</summary>
+    /// <summary>Asks the running cluster for its ID and its log index, and returns the folder of its first history.</summary>
     public async Task<(ClusterLocation Cluster, ulong LogIndex)> ReadPositionAsync()
     {
         var (group, name, id) = Selection;
@@ -116,9 +117,16 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
         var position = await members.CallAsync(
             member => new Archive.ArchiveClient(member).PositionAsync(new(), ClusterClient.Options.WithCancellationToken(stop)));
         var cluster = new ClusterLocation(group ?? DefaultNamespace, name ?? DefaultName, $"{position.ClusterId:x}");
-        return id is null || id == cluster.ClusterId
+        return id is null || id.Split('.')[0] == cluster.ClusterId
             ? (cluster, position.Applied.LogIndex)
             : throw new FormatException($"--cluster names the ID {id}, but the members have the ID {cluster.ClusterId}");
+    }
+
+    /// <inheritdoc cref="HistoryFolder"/>
+    public async Task<ClusterLocation> FindHistoryAsync(BackupRepository repository, ClusterLocation first)
+    {
+        using var members = Members.OpenAll();
+        return await new HistoryFolder(repository, members, stop).FindAsync(first);
     }
 
     /// <summary>Returns the clusters with backups in the store that <c>--cluster</c> permits, the most recent first.</summary>

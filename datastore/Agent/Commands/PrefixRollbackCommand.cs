@@ -78,8 +78,9 @@ internal static class PrefixRollbackCommand
         try
         {
             using var repository = call.OpenStore();
-            if ((await call.FindClustersAsync(repository)).Find(one => one.ClusterId == task.Cluster.ClusterId) is not { } cluster)
+            if ((await call.FindClustersAsync(repository)).Find(one => one.GetIdOfMembers() == task.Cluster.ClusterId) is not { } any)
                 return task;
+            var cluster = await call.FindHistoryAsync(repository, any with { ClusterId = task.Cluster.ClusterId });
             var archived = (await LogArchive.ReadAsync(repository, cluster, call.Stop)).Newest?.Head?.CompleteAt;
             return task with { Cluster = cluster, Store = call.Store, IsArchiving = DateTimeOffset.UtcNow - archived < ArchiverSilenceMax };
         }

@@ -8,18 +8,16 @@ namespace Raft.Agent.Commands;
 /// <summary>Resolves a target once, and writes its state to a file from which all members of a new cluster are restored.</summary>
 internal static class RestoreFileCommand
 {
-    /// <summary>As the operator's: more revisions than the old cluster can have reached after the target.</summary>
-    private const long DefaultBump = 1_000_000_000, BumpMax = 1_000_000_000_000;
+    private const long BumpMax = 1_000_000_000_000;
 
     private static readonly Argument<string> File = new("FILE") { Description = "The snapshot file to create." };
 
     private static readonly Option<string> Backup = new("--backup") { Description = "Restore exactly this backup, without the log." };
     private static readonly Option<long?> LogIndex = new("--log-index") { Description = "The last log entry to restore." };
 
-    private static readonly Option<long> Bump = new("--bump-revision")
+    private static readonly Option<long?> Bump = new("--bump-revision")
     {
-        Description = "Added to the revision, so that watchers notice the restore. 0 keeps the revision and the history.",
-        DefaultValueFactory = static _ => DefaultBump,
+        Description = "Added to the revision. 0 keeps the revision and the history. By default, the revision jumps to the clock.",
     };
 
     public static Command Create() =>
@@ -48,12 +46,12 @@ internal static class RestoreFileCommand
             : new RestoreOrigin.NamedBackup(new(cluster, id));
         var task = new RestoreTask(call.Store, origin, new([]), ClusterId: 0, MemberId: 0, bump) { SnapshotFile = path };
         var result = (await call.RunAsync("restoring", task)).Restore!;
+        var next = bump == 0
+            ? "To keep the revision and the history, run 'raft-server snapshot restore --bump-revision=0' there."
+            : $"Run 'raft-server snapshot restore' there. The new cluster starts at revision {result.Revision} or later.";
         call.Print(
             new { File = path, Restore = result },
-            $"{path} has the state of revision {result.Revision - bump}, from {result.Uri}. The new cluster starts at revision "
-            + $"{result.Revision}.\nCopy this file to each member, and run 'raft-server snapshot restore' there.\n"
-            + "If clients have used an earlier restore of these backups, they may already have seen that revision. In that case, delete "
-            + $"the file, and restore with twice the earlier bump, such as --bump-revision={2 * Math.Max(bump, DefaultBump)}.");
+            $"{path} has the state of revision {result.OriginalRevision}, from {result.Uri}.\nCopy this file to each member. {next}");
         return 0;
     }
 

@@ -68,8 +68,7 @@ internal static class StandbyText
             + (status.HasAgent
                 ? " The agent has checked only the members that it knows and can reach."
                 : " 'raft-agent follow' is not running, so nothing has checked that it is off."))
-        + " The revision is raised, so that clients reload. Restart those that hold locks."
-        + RevisionRaise.WarnOfRaisedSource(status.Header.Revision, status.State.Report?.SourceRevision ?? 0);
+        + " The revision is raised, so that clients reload. Restart those that hold locks.";
 
     private static ComparisonProgress? FindComparison(StandbyStatus status) =>
         status.State.Report is { IsCompared: false, Comparison: { ComparedKeys: > 0 } progress } ? progress : null;

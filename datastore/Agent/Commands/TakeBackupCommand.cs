@@ -34,7 +34,7 @@ internal static class TakeBackupCommand
         var text = Describe(location, result.Backup!);
         if (policy != new RetentionSettings())
         {
-            var retention = await ApplyAsync(call, location.Cluster, policy);
+            var retention = await ApplyAsync(call, location, policy);
             result = result with { Retention = retention };
             text += $"\nThe retention has deleted {retention.DeletedBackups} backups and {retention.DeletedSegments} log segments.";
         }
@@ -52,7 +52,8 @@ internal static class TakeBackupCommand
     {
         using var repository = call.OpenStore();
         using var scratch = call.CreateScratch();
-        var (cluster, index) = await call.ReadPositionAsync();
+        var (first, index) = await call.ReadPositionAsync();
+        var cluster = await call.FindHistoryAsync(repository, first);
         await call.RequireKeysAsync(repository, cluster);
         var id = $"{DateTime.UtcNow:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
         var hold = new BackupHold(new(cluster, id), index);
@@ -87,14 +88,15 @@ internal static class TakeBackupCommand
     }
 
     /// <summary>Backups of the operator can share the folder. They stay, and so does the log after them.</summary>
-    private static async Task<RetentionResult> ApplyAsync(CommandContext call, ClusterLocation cluster, RetentionSettings policy)
+    private static async Task<RetentionResult> ApplyAsync(CommandContext call, BackupLocation taken, RetentionSettings policy)
     {
+        var cluster = taken.Cluster;
         using var repository = call.OpenStore();
         var catalog = await BackupCatalog.ReadAsync(repository, cluster, previous: null, call.Stop);
         var others = catalog.Backups.Where(static backup => backup.Manifest.Schedule != CommandContext.Schedule);
         var task = new RetentionTask(call.Store, cluster, CommandContext.Schedule, policy)
         {
-            ProtectedBackupIds = [.. others.Select(static backup => backup.Location.BackupId)],
+            ProtectedBackupIds = [taken.BackupId, .. others.Select(static backup => backup.Location.BackupId)],
         };
         return (await call.RunAsync("applying the retention", task)).Retention!;
     }

@@ -38,11 +38,16 @@ internal sealed class RevisionCopy(SourceCluster source, StandbyCluster standby,
         var status = await standby.ReadAsync(stop);
         while (status.State is { IsStandby: true, Divergence: "" })
         {
-            var changes = _unapplied ??= await TakeAsync(status, stop);
             try
             {
-                status = await ApplyAsync(status, changes, stop);
+                _unapplied ??= await TakeAsync(status, stop);
+                status = await ApplyAsync(status, _unapplied, stop);
                 (_unapplied, _isBusy) = (null, false);
+            }
+            catch (HistoryCompactedException error)
+            {
+                status = await new RaiseFollower(source, standby).TrySkipAsync(status, stop)
+                    ?? throw new StallException($"{error.Message}; create a new standby, and keep more history in the source");
             }
             catch (RpcException error) when (error.StatusCode == StatusCode.FailedPrecondition)
             {
@@ -77,15 +82,9 @@ internal sealed class RevisionCopy(SourceCluster source, StandbyCluster standby,
             _isBusy = true;
             return feed.Queue.Take();
         }
-        catch (Exception error) when (!stop.IsCancellationRequested)
+        catch (Exception) when (!stop.IsCancellationRequested)
         {
             await DisposeAsync();
-            if (error is HistoryCompactedException)
-            {
-                throw new StallException(
-                    $"{error.Message}; create a new standby, and keep more history in the source, unless raise-revision was the cause");
-            }
-
             throw;
         }
     }

@@ -27,7 +27,7 @@ internal sealed class RevisionFeed : IAsyncDisposable
             PartMax = (RequestShape.FewSourceChanges, RevisionQueue.BatchBytes),
             Retry = findings.RetryOf(Activity),
         };
-        _running = Task.Run(() => RunAsync(findings));
+        _running = Task.Run(() => RunAsync(from, findings));
 
         async Task<ResponseHeader> ReadHeaderAsync(CancellationToken stop) =>
             _header = (await source.ReadAsync(state.Header.ClusterId, stop)).Header;
@@ -47,7 +47,7 @@ internal sealed class RevisionFeed : IAsyncDisposable
         _ended.Dispose();
     }
 
-    private async Task RunAsync(Findings findings)
+    private async Task RunAsync(long last, Findings findings)
     {
         try
         {
@@ -59,7 +59,13 @@ internal sealed class RevisionFeed : IAsyncDisposable
                     if (_watch.IsConnected)
                         findings.NoteSuccess(Activity);
                     foreach (var part in parts)
+                    {
+                        // A raise skips revisions, and compacts the history before them.
+                        if (part.Changes.Count > 0 && part.Revision > last + 1)
+                            throw new HistoryCompactedException(part.Revision - 1, last + 1);
+                        last = part.Changes.Count > 0 ? Math.Max(last, part.Revision) : last;
                         await Queue.AddAsync(part, _ended.Token);
+                    }
                 }
             }
         }

@@ -31,6 +31,9 @@ internal sealed record BackupManifest : StoredDocument
 
     /// <summary>The hashes of the source member, followed by those of a second member if one was available.</summary>
     public required IReadOnlyList<ReportedHashes> Hashes { get; init; }
+
+    /// <summary>The IDs of the members' data directories, by member ID. Null or empty before release 0.9.0.</summary>
+    public IReadOnlyDictionary<ulong, ulong>? Directories { get; init; }
 }
 
 /// <param name="Name">Name of the data object, relative to the manifest.</param>

@@ -22,7 +22,7 @@ internal sealed class ArchiveSources(MemberAccess access, ClusterLocation cluste
     /// <summary>Rejects a member of another cluster. After a recovery, the same address serves a new cluster ID.</summary>
     public void CheckClusterId(ulong clusterId)
     {
-        if (clusterId.ToString("x", CultureInfo.InvariantCulture) != cluster.ClusterId)
+        if (clusterId.ToString("x", CultureInfo.InvariantCulture) != cluster.GetIdOfMembers())
         {
             throw new AgentException(
                 AgentFailureReason.MemberRejected, $"The member belongs to cluster {clusterId:x}, expected {cluster.ClusterId}.");

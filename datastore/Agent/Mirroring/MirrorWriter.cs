@@ -5,9 +5,9 @@ using Grpc.Core;
 using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
-using Raft.Client.Commands;
 using Raft.Client.Reading;
 using Raft.KeyValue.Requests;
+using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
@@ -23,7 +23,7 @@ internal sealed class MirrorWriter
     /// The cutover raises the target's revision this far above the source's. The margin covers late writes to the source, and it
     /// distinguishes a migrated cluster from a new one after the checkpoint has been deleted.
     /// </summary>
-    public const long RevisionMargin = RevisionRaise.SufficientLead;
+    public const long RevisionMargin = RevisionJump.Margin;
 
     /// <summary>
     /// The number of writes per nested transaction. Nesting allows more operations per request within the default limits. A source
@@ -128,22 +128,18 @@ internal sealed class MirrorWriter
     public async Task CompleteAsync()
     {
         var revision = Checkpoint.Revision + RevisionMargin;
-
-        // The result must not look like that of the command raise-revision.
-        if (!RevisionRaise.HasBump(revision))
-            revision += RevisionMargin;
         await new Migration.MigrationClient(_target.Invoker).RaiseRevisionAsync(new() { Revision = revision }, _target.Options);
         await TryExecuteAsync(count: 0, Delete(MirrorCheckpoint.Key));
     }
 
     /// <summary>Fails if something other than a cutover has raised the target, which then lacks the source's keys.</summary>
     /// <remarks>
-    /// The command raise-revision ends at a round revision, and a cutover never does. Any other jump, such as that of a recovery, leaves a
-    /// new cluster without keys and without a revision after the jump. A cutover deletes its checkpoint in such a revision.
+    /// Only a cutover raises a cluster that has a checkpoint. Once that history is compacted, the keys from before the raise remain as
+    /// evidence: any other target was empty when it was raised.
     /// </remarks>
     private static async Task RequireCutoverAsync(ClusterCalls target, long revision)
     {
-        if (RevisionRaise.HasBump(revision) && (await HasRevisionAsync(target, revision - 1) || await HasKeysAsync(target)))
+        if (await HadCheckpointAsync(target) || await HasKeysFromBeforeRaiseAsync(target))
             return;
         throw new AgentException(
             AgentFailureReason.InvalidTask,
@@ -151,23 +147,17 @@ internal sealed class MirrorWriter
             + "raise it: the mirror does that at the cutover.");
     }
 
-    private static async Task<bool> HasRevisionAsync(ClusterCalls target, long revision)
+    private static async Task<bool> HadCheckpointAsync(ClusterCalls target)
     {
-        try
-        {
-            await target.Keys.RangeAsync(new() { Key = MirrorCheckpoint.Key, Revision = revision }, target.Options);
-            return true;
-        }
-        catch (RpcException error) when (error.IsCompacted())
-        {
-            return false;
-        }
+        var oldest = (await new Standby.StandbyClient(target.Invoker).StatusAsync(new(), target.Options)).CompactedRevision;
+        return (await target.Keys.RangeAsync(new() { Key = MirrorCheckpoint.Key, Revision = oldest }, target.Options)).Count > 0;
     }
 
-    private static async Task<bool> HasKeysAsync(ClusterCalls target)
+    private static async Task<bool> HasKeysFromBeforeRaiseAsync(ClusterCalls target)
     {
-        var all = new RangeRequest { Key = KeyInterval.All.Start, RangeEnd = KeyInterval.All.End, CountOnly = true };
-        return (await target.Keys.RangeAsync(all, target.Options)).Count > 0;
+        var (first, end) = KeyInterval.All;
+        var early = new RangeRequest { Key = first, RangeEnd = end, MaxCreateRevision = RevisionMargin, KeysOnly = true, Limit = 1 };
+        return (await target.Keys.RangeAsync(early, target.Options)).Kvs.Count > 0;
     }
 
     private static ByteString GetKey(RequestOp write) => write.RequestPut?.Key ?? write.RequestDeleteRange.Key;

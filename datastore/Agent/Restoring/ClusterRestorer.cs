@@ -3,6 +3,7 @@
 using Raft.Agent.Layout;
 using Raft.Agent.Members;
 using Raft.AgentApi;
+using Raft.Protocol;
 using Raft.Protocol.V1;
 
 namespace Raft.Agent.Restoring;
@@ -13,11 +14,20 @@ internal sealed class ClusterRestorer(
 {
     private static readonly TimeSpan IdentityTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>Many stores truncate modification times.</summary>
+    private static readonly TimeSpan StoredTimePrecision = TimeSpan.FromSeconds(1);
+
+    private readonly RestoreChoices _choices = new(task);
+
     /// <returns>An empty result if an earlier attempt has already initialized the member.</returns>
     public async Task<AgentResult> RunAsync(CancellationToken cancellationToken)
     {
         if (task.SnapshotFile is { } file)
-            return await RestoreAsync(name => new FileRestore(file, task.BumpRevision, name, report, cancellationToken), cancellationToken);
+        {
+            return await RestoreAsync(
+                (name, _) => new FileRestore(file, task.BumpRevision, name, report, cancellationToken), cancellationToken);
+        }
+
         if (task.Member.Endpoints is not [var endpoint])
             throw new AgentException(AgentFailureReason.InvalidTask, "A restore must name exactly one member.");
 
@@ -37,18 +47,25 @@ internal sealed class ClusterRestorer(
             return new() { StartedEmpty = true };
         }
 
-        var end = new RestoreEnd
-        {
-            RevisionBump = task.BumpRevision,
-            RootUser = task.RootUser ?? "",
-            KeepsStandby = task.KeepsStandby == true,
-        };
+        var ids = (task.ClusterId, task.MemberId);
         return await RestoreAsync(
-            name => new RestoreCall(member, (task.ClusterId, task.MemberId), end, name, report, cancellationToken), cancellationToken);
+            (name, revision) => new RestoreCall(member, ids, CreateEnd(revision), name, report, cancellationToken), cancellationToken);
     }
 
-    /// <param name="begin">Starts an attempt to restore the named object.</param>
-    private async Task<AgentResult> RestoreAsync(Func<string, IRestoreAttempt> begin, CancellationToken cancellationToken) => new()
+    /// <summary>Starts an attempt to restore the named object.</summary>
+    /// <param name="revision">The object's revision, or 0 if it is unknown.</param>
+    private delegate IRestoreAttempt Begin(string name, long revision);
+
+    /// <remarks>A member that does not know jumps adds the bump to the revision after the replay, which only leads further.</remarks>
+    private RestoreEnd CreateEnd(long revision) => new()
+    {
+        Jumps = task.BumpRevision is null,
+        RevisionBump = task.BumpRevision ?? RevisionJump.BumpOf(revision, DateTimeOffset.UtcNow),
+        RootUser = task.RootUser ?? "",
+        KeepsStandby = task.KeepsStandby == true,
+    };
+
+    private async Task<AgentResult> RestoreAsync(Begin begin, CancellationToken cancellationToken) => new()
     {
         Restore = task.Origin switch
         {
@@ -60,7 +77,7 @@ internal sealed class ClusterRestorer(
     };
 
     private async Task<RestoreResult?> RestoreNamedAsync(
-        Func<string, IRestoreAttempt> begin, RestoreOrigin.NamedBackup origin, CancellationToken cancellationToken)
+        Begin begin, RestoreOrigin.NamedBackup origin, CancellationToken cancellationToken)
     {
         var manifest = await new BackupFolder(repository, origin.Backup).ReadManifestAsync(cancellationToken);
         var named = new StoredBackup(origin.Backup, manifest, BackupIntegrity.Unverified);
@@ -68,7 +85,8 @@ internal sealed class ClusterRestorer(
         var archive = await LogArchive.ReadAsync(repository, origin.Backup.Cluster, cancellationToken);
 
         // Add the named backup explicitly, because the listing may not include it yet.
-        var backups = catalog.Backups.Prepend(named).DistinctBy(static backup => backup.Location);
+        var backups = catalog.Backups.Prepend(named).DistinctBy(static backup => backup.Location)
+            .Where(backup => Histories.AreOne(backup.Manifest, manifest));
         var planner = new ReplayPlanner(
             repository, safeguards, [.. backups.OrderByDescending(static backup => backup.Manifest.LogIndex)], archive);
         var plans = await planner.PlanAsync(named, origin.Target, cancellationToken);
@@ -76,12 +94,12 @@ internal sealed class ClusterRestorer(
     }
 
     private async Task<RestoreResult?> RestoreNewestAsync(
-        Func<string, IRestoreAttempt> begin, RestoreOrigin.NewestBackup origin, CancellationToken cancellationToken)
+        Begin begin, RestoreOrigin.NewestBackup origin, CancellationToken cancellationToken)
     {
         var cluster = await ClusterSearch.FindAsync(repository, origin, cancellationToken);
         var catalog = await BackupCatalog.ReadAsync(repository, cluster, previous: null, cancellationToken);
         var archive = await LogArchive.ReadAsync(repository, cluster, cancellationToken);
-        var planner = new ReplayPlanner(repository, safeguards, catalog.Backups, archive);
+        var planner = new ReplayPlanner(repository, safeguards, SelectHistory(catalog, origin.Target), archive);
         var plans = (await planner.PlanAsync(named: null, origin.Target, cancellationToken)).ToList();
 
         // With an explicit target, all backups lead to the same state, so unreadable ones matter only if none is usable.
@@ -90,8 +108,19 @@ internal sealed class ClusterRestorer(
         return await TryPlansAsync(begin, plans, isLatest || plans.Count == 0 ? catalog.Unreadable : [], oldest, cancellationToken);
     }
 
+    /// <summary>Of several histories, only the log index of one's last backup selects it.</summary>
+    private IReadOnlyList<StoredBackup> SelectHistory(BackupCatalog catalog, RecoveryPoint target)
+    {
+        var histories = Histories.Split(catalog.Backups);
+        if (histories.Count <= 1)
+            return catalog.Backups;
+        return histories.FindAll(history => (long)history[0].Manifest.LogIndex == target.LogIndex && !target.Exclusive) is [var only]
+            ? only
+            : throw _choices.SeveralHistories(histories.Select(static history => history[0]));
+    }
+
     private async Task<RestoreResult?> TryPlansAsync(
-        Func<string, IRestoreAttempt> begin,
+        Begin begin,
         IEnumerable<ReplayPlan> plans,
         IReadOnlyList<UnreadableBackup> unreadable,
         StoredBackup? oldest,
@@ -100,7 +129,14 @@ internal sealed class ClusterRestorer(
         AgentFailure? damage = null;
         foreach (var plan in plans)
         {
-            damage = FindSkippedDamage(plan.Backup, unreadable) ?? damage;
+            if (plan.Candidates is { Places.Count: > 1 } candidates)
+                throw _choices.AmbiguousTime(plan.Backup.Location.Cluster, candidates);
+
+            // The position of an unreadable backup is unknown, so only an archive that was complete after it can replace it.
+            var skipped = FindSkipped(plan.Backup, unreadable);
+            if (skipped.Find(backup => plan.CompleteAt <= backup.StoredAt + StoredTimePrecision) is { } lost)
+                throw _choices.OnlyOlderState(lost.Failure, plan.Backup, plan.Reach);
+            damage = skipped.FirstOrDefault()?.Failure ?? damage;
             var log = new LogTransfer(repository, safeguards, plan);
             try
             {
@@ -120,8 +156,7 @@ internal sealed class ClusterRestorer(
             }
             catch (AgentException error) when (error.Reason == AgentFailureReason.TargetUnreachable && damage is not null)
             {
-                throw new AgentException(
-                    damage.Reason, $"{damage.Message.TrimEnd('.')}. An older backup cannot replace it: {error.Message}", error);
+                throw _choices.OnlyOlderState(damage, plan.Backup, plan.Reach, error);
             }
         }
 
@@ -135,7 +170,7 @@ internal sealed class ClusterRestorer(
     }
 
     private async Task<RestoreResult?> RestoreAsync(
-        Func<string, IRestoreAttempt> begin, ReplayPlan plan, LogTransfer log, CancellationToken cancellationToken)
+        Begin begin, ReplayPlan plan, LogTransfer log, CancellationToken cancellationToken)
     {
         if (plan.Target.LogIndex > plan.End)
             throw plan.Unreachable();
@@ -143,7 +178,7 @@ internal sealed class ClusterRestorer(
         var (folder, manifest) = (new BackupFolder(repository, plan.Backup.Location), plan.Backup.Manifest);
         logger.LogInformation("Restoring {Uri} with the target {Target}", folder.Uri, plan.Target);
         await using var snapshot = await folder.OpenSnapshotAsync(manifest.Data, cancellationToken);
-        using var call = begin(folder.GetName(manifest.Data));
+        using var call = begin(folder.GetName(manifest.Data), manifest.Revision);
         var start = new RestoreStart
         {
             SnapshotBytes = manifest.Data.Bytes,
@@ -151,15 +186,7 @@ internal sealed class ClusterRestorer(
             Target = plan.Target,
         };
         await call.SendSnapshotAsync(start, snapshot);
-        var response = await log.RunAsync(call, cancellationToken);
-        var result = ToResult(folder.Uri, response);
-        if (result is null || plan.Candidates?.Describe(response.NotedRevisions) is not { } candidates)
-            return result;
-
-        var warning = $"The clocks disagree, so several states fit the time: {candidates}. The restore has taken the last one. For another "
-            + "one, restore again with its revision as the target.";
-        logger.LogWarning("{Warning}", warning);
-        return result with { Warning = warning, IsTimeAmbiguous = true };
+        return ToResult(folder.Uri, await log.RunAsync(call, cancellationToken));
     }
 
     /// <summary>Retention on another machine may have deleted the backup. That is not damage, so do not use an older state.</summary>
@@ -174,10 +201,10 @@ internal sealed class ClusterRestorer(
         }
     }
 
-    private async Task<RestoreResult?> ImportAsync(Func<string, IRestoreAttempt> begin, string name, CancellationToken cancellationToken)
+    private async Task<RestoreResult?> ImportAsync(Begin begin, string name, CancellationToken cancellationToken)
     {
         await using var snapshot = await repository.Store.OpenReadAsync(name, cancellationToken);
-        using var call = begin(name);
+        using var call = begin(name, revision: 0);
         await call.SendSnapshotAsync(new() { Format = RestoreStart.Types.Format.Etcd, SnapshotBytes = snapshot.Length }, snapshot);
         return ToResult(repository.Store.GetUri(name), await call.CompleteAsync());
     }
@@ -185,18 +212,20 @@ internal sealed class ClusterRestorer(
     /// <exception cref="AgentException">
     /// A newer backup requires another key or agent version. Only damaged backups may be skipped.
     /// </exception>
-    private static AgentFailure? FindSkippedDamage(StoredBackup selected, IEnumerable<UnreadableBackup> unreadable)
+    private static List<UnreadableBackup> FindSkipped(StoredBackup selected, IEnumerable<UnreadableBackup> unreadable)
     {
         // Compare whole seconds, because many stores truncate modification times.
-        var skipped = unreadable
-            .Where(backup => backup.StoredAt.ToUnixTimeSeconds() >= selected.Manifest.StartedAt.ToUnixTimeSeconds())
-            .Select(static backup => backup.Failure)
-            .MinBy(static failure => failure.IsDamage);
-        return skipped is { IsDamage: false } ? throw new AgentException(skipped.Reason, skipped.Message) : skipped;
+        var skipped = unreadable.Where(backup => backup.StoredAt.ToUnixTimeSeconds() >= selected.Manifest.StartedAt.ToUnixTimeSeconds())
+            .ToList();
+        return skipped.Find(static backup => !backup.Failure.IsDamage) is { Failure: var failure }
+            ? throw new AgentException(failure.Reason, failure.Message)
+            : skipped;
     }
 
     private static string DescribeFallback(AgentFailure damage) => $"The restore started from an older backup. {damage.ToWarning()}";
 
     private static RestoreResult? ToResult(string uri, InitializeFromResponse response) =>
-        response.Restored is { } position ? new RestoreResult(uri, (long)position.LogIndex, response.Revision) : null;
+        response.Restored is { } position
+            ? new RestoreResult(uri, (long)position.LogIndex, response.Revision) { OriginalRevision = position.Revision }
+            : null;
 }

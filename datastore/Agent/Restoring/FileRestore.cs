@@ -13,7 +13,7 @@ namespace Raft.Agent.Restoring;
 /// </summary>
 /// <param name="objectName">The name of the backup's data, for error messages.</param>
 internal sealed class FileRestore(
-    string path, long revisionBump, string objectName, Action<AgentStatus> report, CancellationToken cancellationToken) : IRestoreAttempt
+    string path, long? revisionBump, string objectName, Action<AgentStatus> report, CancellationToken cancellationToken) : IRestoreAttempt
 {
     /// <summary>On the volume of the file, so that it can be moved into place.</summary>
     private readonly ScratchFolder _scratch = new(Path.GetDirectoryName(path)!);
@@ -40,7 +40,7 @@ internal sealed class FileRestore(
     public Task<InitializeFromResponse> CompleteAsync() => ConvertErrorsAsync(async () =>
     {
         _state!.EnsureReached(_target);
-        var response = new InitializeFromResponse { Restored = _state.Position, NotedRevisions = { _state.NotedRevisions.ToDictionary() } };
+        var response = new InitializeFromResponse { Restored = _state.Position };
         var unfinished = Path.Combine(_scratch.Path, "snapshot");
         await using (var file = ScratchFolder.CreatePrivateFile(unfinished))
         {

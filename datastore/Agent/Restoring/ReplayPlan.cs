@@ -17,6 +17,9 @@ internal sealed record ReplayPlan(StoredBackup Backup, LogChain? Chain, ReplayTa
     /// <summary>The last index that was archived after the backup without a gap.</summary>
     public ulong End => Chain?.Last ?? Backup.Manifest.LogIndex;
 
+    /// <summary>The last index that a replay reaches before a segment is missing.</summary>
+    public ulong Reach => Chain?.GetReach(Backup.Manifest.LogIndex) ?? End;
+
     /// <summary>The time up to which the backup and the chain contain every acknowledged write.</summary>
     public DateTimeOffset CompleteAt =>
         Chain?.Head?.CompleteAt is { } archived && archived > Backup.Manifest.StartedAt ? archived : Backup.Manifest.StartedAt;
@@ -26,6 +29,6 @@ internal sealed record ReplayPlan(StoredBackup Backup, LogChain? Chain, ReplayTa
         $"The archive does not contain all entries up to the target. From {Backup.Location}, it reaches log index {End} and the time "
         + $"{CompleteAt.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffZ}; choose a target that does not exceed them.")
     {
-        ReachableIndex = Chain?.GetReach(Backup.Manifest.LogIndex) ?? End,
+        ReachableIndex = Reach,
     };
 }

@@ -31,18 +31,14 @@ internal sealed class ReplayPlanner(
             AgentFailureReason.InvalidTask, "The target must be either a time, a positive revision or a positive log index."),
     };
 
-    /// <remarks>
-    /// Plans a restore of the latest state. Unless a backup is named, the plans can end at different indexes, but each one replays the
-    /// archive to its end.
-    /// </remarks>
+    /// <summary>All plans end at the same index, so an older backup cannot return an older state.</summary>
     private IEnumerable<ReplayPlan> ToLatest(StoredBackup? named)
     {
         var archived = archive.Newest?.Last ?? 0;
         if (backups.All(backup => backup.Manifest.LogIndex <= archived))
             archive.Newest?.CheckHead();
-        return named is null
-            ? backups.Select(backup => Create(backup, Math.Max(backup.Manifest.LogIndex, archived)))
-            : ToIndex(Math.Max(named.Manifest.LogIndex, archived));
+        var newest = named ?? (backups is [var first, ..] ? first : null);
+        return ToIndex(Math.Max(newest?.Manifest.LogIndex ?? 0, archived));
     }
 
     private IEnumerable<ReplayPlan> ToIndex(ulong index) =>
@@ -57,7 +53,7 @@ internal sealed class ReplayPlanner(
         var target = new ReplayTarget { LogIndex = found.Last, NotedIndexes = { found.Indexes } };
         return ToIndex(found.Last).Select(plan => plan with { Target = target, Candidates = found }).OrderBy(plan =>
             plan.Backup.Manifest.LogIndex > found.Indexes.First()
-            || (plan.Chain?.GetReach(plan.Backup.Manifest.LogIndex) ?? plan.End) < found.Last);
+            || plan.Reach < found.Last);
     }
 
     private IEnumerable<ReplayPlan> ToRevision(long revision, bool exclusive)

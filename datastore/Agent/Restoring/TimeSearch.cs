@@ -6,7 +6,7 @@ using Raft.Protocol;
 
 namespace Raft.Agent.Restoring;
 
-/// <summary>The log indexes that fit a time, in order. A restore takes the last.</summary>
+/// <summary>The log indexes that fit a time, in order.</summary>
 /// <param name="Places">The last one is exact.</param>
 internal sealed record TimeCandidates(IReadOnlyList<Place> Places)
 {

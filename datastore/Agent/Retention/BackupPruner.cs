@@ -20,7 +20,10 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
         foreach (var backup in catalog.Unreadable)
             logger.LogWarning("Keeping the unreadable backup {Backup}: {Error}", backup.Location, backup.Failure.Message);
 
-        var scheduled = catalog.Backups.Where(backup => backup.Manifest.Schedule == task.Schedule).ToList();
+        // The backups of earlier histories stay, and cannot displace those of the current one.
+        var histories = Histories.Split(catalog.Backups);
+        _protectedIds.UnionWith(histories.Skip(1).SelectMany(static history => history).Select(static backup => backup.Location.BackupId));
+        var scheduled = (histories.FirstOrDefault() ?? []).Where(backup => backup.Manifest.Schedule == task.Schedule).ToList();
         var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);
         now = Confirm(now, catalog, archive);
 

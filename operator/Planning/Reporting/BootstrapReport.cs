@@ -32,7 +32,6 @@ internal static class BootstrapReport
                 LogIndex = result.LogIndex,
                 Revision = result.Revision,
                 Warning = result.Warning,
-                AmbiguousTime = result.IsTimeAmbiguous,
             };
         }
 
@@ -74,7 +73,6 @@ internal static class BootstrapReport
             { Mirroring: true } => new(true, "Mirroring", MirrorRule.Describe(view)),
             { Recovery: { Backup: not null, State: not (RecoveryStates.Rebuilding or RecoveryStates.Done) } } =>
                 new(false, "Pending", $"see the {ConditionTypes.RecoveryProposed} condition"),
-            { Bootstrap: { Warning: { } warning, AmbiguousTime: true } } => new(false, "CompletedWithAmbiguousTime", warning),
             { Bootstrap.Warning: { } warning } => new(false, "CompletedFromOlderBackup", warning),
             { Bootstrap.Uri: { } uri } => new(false, "Completed", $"the data was restored from {uri}"),
             { Bootstrap.StartedEmpty: true } => new(false, "StartedEmpty", "the store had no backup of this cluster"),

@@ -90,7 +90,7 @@ internal static class PromotionCommand
         var statesLoss =
             Invocation.Condition(cluster, ConditionTypes.Following) is { Status: false, Reason: not StandbyReport.PromotionBlocked };
         var loss = statesLoss ? Explain(cluster) : "Writes may be lost. The source must stay off. The revision is raised.";
-        call.Confirm(loss + RevisionRaise.WarnOfRaisedSource(standby.Revision, standby.SourceRevision));
+        call.Confirm(loss);
         if (await RequestAsync(call, cluster, PromotionAction.Force, standby.Revision, static current => !current.RejectsWrites()))
             call.Say($"{cluster.Name()} accepts writes. Restart applications that hold locks or leases, and take a backup.");
     }

@@ -4,11 +4,12 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
+using k8s.Models;
 using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Planning;
 using Raft.Operator.Plugin.Runtime;
-using k8s.Models;
+using Raft.Protocol;
 
 namespace Raft.Operator.Plugin.Commands;
 
@@ -48,10 +49,7 @@ internal static class RaiseCommand
         using var tunnel = await MemberTunnel.OpenAsync(call, target);
         var raise = await RevisionRaise.PlanAsync(tunnel.Client.Invoker, above, await PrepareCallAsync(call, tunnel));
         if (raise.IsNeeded)
-        {
-            await RequireNoStandbyAsync(call, target);
-            await Console.Error.WriteLineAsync($"warning: {RevisionRaise.Warning}");
-        }
+            await RequireNoEarlierStandbyAsync(call, target);
 
         var isDryRun = call.Get(Flags.DryRun);
         if (!isDryRun)
@@ -71,7 +69,7 @@ internal static class RaiseCommand
     private static async Task<long> ReadRevisionAsync(Invocation call, RaftCluster source)
     {
         using var tunnel = await MemberTunnel.OpenAsync(call, source);
-        var status = await tunnel.Client.Maintenance.StatusAsync(new(), await PrepareCallAsync(call, tunnel));
+        var status = await RevisionRaise.ReadSourceAsync(tunnel.Client.Invoker, await PrepareCallAsync(call, tunnel));
         return status.Header.Revision;
     }
 
@@ -79,14 +77,15 @@ internal static class RaiseCommand
     private static bool IsStandby(RaftCluster cluster) =>
         cluster.Status?.Standby.IsStandby() == true || (cluster.Spec.Bootstrap?.Follow is not null && cluster.Status?.Bootstrapped != true);
 
-    private static async Task RequireNoStandbyAsync(Invocation call, RaftCluster target)
+    private static async Task RequireNoEarlierStandbyAsync(Invocation call, RaftCluster target)
     {
-        var standby = (await call.Api.ListVisibleAsync<RaftCluster>()).FirstOrDefault(other => IsStandby(other) && Follows(other, target));
+        var standby = (await call.Api.ListVisibleAsync<RaftCluster>()).FirstOrDefault(other =>
+            IsStandby(other) && Follows(other, target) && (other.Status?.ClusterVersion ?? 0) < ClusterVersion.RevisionJumps);
         if (standby is not null)
         {
             throw new PluginException(
-                $"the standby {standby.Namespace()}/{standby.Name()} follows {target.Name()}, and would stall for good; delete it, raise "
-                + "the revision, and create it again");
+                $"the standby {standby.Namespace()}/{standby.Name()} follows {target.Name()}, and would stall for good; wait until it has "
+                + $"reached cluster version {ClusterVersion.RevisionJumps}, or upgrade it");
         }
     }
 

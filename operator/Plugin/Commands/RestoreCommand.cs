@@ -15,27 +15,29 @@ internal static partial class RestoreCommand
 {
     private static readonly Option<string> To = new("--to") { Description = "The time to restore: \"5m ago\" or 2026-12-17T01:30:00Z." };
     private static readonly Option<long?> Revision = new("--revision") { Description = "The last revision to restore." };
+    private static readonly Option<long?> LogIndex = new("--log-index") { Description = "The last log entry to restore." };
     private static readonly Option<string> Backup = new("--backup") { Description = "The RaftBackup to start from." };
     private static readonly Option<string> ClusterId = new("--cluster-id") { Description = "An ID from `kubectl raft backups`." };
     private static readonly Option<string> Image = new("--image") { Description = "The image and tag. Default: those of the original." };
     private static readonly Option<string> Name = new("--name") { Description = "The new RaftCluster. Default: CLUSTER-restored." };
 
-    private static readonly Option<long> Bump = new("--bump-revision")
+    private static readonly Option<long?> Bump = new("--bump-revision")
     {
-        Description = "Added to the revision, so that watchers reload. Double it if clients have used an earlier restore of these backups.",
-        DefaultValueFactory = static _ => BootstrapSpec.DefaultBumpRevision,
+        Description = "Added to the revision. 0 keeps the revision and the history. By default, the revision jumps to the clock.",
     };
 
     public static Command Create() => new Command("restore", "Restore a cluster's data into a new one. The original does not change.")
     {
-        Flags.Cluster, To, Revision, Backup, ClusterId, Image, Name, Bump, Flags.Store, Flags.Yes,
+        Flags.Cluster, To, Revision, LogIndex, Backup, ClusterId, Image, Name, Bump, Flags.Store, Flags.Yes,
     }.Changing(RunAsync);
 
     private static async Task RunAsync(Invocation call)
     {
         DateTime? time = call.Get(To) is { } text ? TimeArguments.ParseTime(text, DateTime.UtcNow) : null;
-        if (time is not null && call.Get(Revision) is not null)
-            throw new PluginException("give either --to or --revision");
+        var target = new RestoreTargetSpec { Time = time, Revision = call.Get(Revision), LogIndex = call.Get(LogIndex) };
+        var targets = new object?[] { target.Time, target.Revision, target.LogIndex }.Count(static given => given is not null);
+        if (targets > 1)
+            throw new PluginException("give either --to, --revision or --log-index");
         if (call.Get(Bump) is < 0 or > BootstrapSpec.BumpRevisionMax)
             throw new PluginException($"--bump-revision must be between 0 and {BootstrapSpec.BumpRevisionMax}");
 
@@ -49,7 +51,7 @@ internal static partial class RestoreCommand
         if (!call.Get(Flags.DryRun) && await call.Api.FindAsync<RaftCluster>(name) is not null)
             throw new PluginException($"RaftCluster {name} exists, and a restore never overwrites data; choose another --name");
 
-        origin.Target = time is null && call.Get(Revision) is null ? null : new() { Time = time, Revision = call.Get(Revision) };
+        origin.Target = targets == 0 ? null : target;
         origin.BumpRevision = call.Get(Bump);
 
         // The copy must not take over the addresses of the original, and its members need certificates for their own names.
@@ -77,10 +79,6 @@ internal static partial class RestoreCommand
             : Invocation.Condition(cluster, ConditionTypes.Available) is { Status: true } ? null : Invocation.Activity(cluster));
         var state = time is null ? "" : $" with the state of {TimeText.Format(time)}";
         call.Say($"{name} is available at {name}-client:2379{state}. {restored.Status.Bootstrap?.Warning}");
-        var doubled = 2 * Math.Max(origin.BumpRevision, BootstrapSpec.DefaultBumpRevision);
-        call.Say(
-            "If clients have used an earlier restore of these backups, they may already have seen the revisions of this cluster. In that "
-            + $"case, restore again with twice the earlier bump, such as --bump-revision={doubled}.");
     }
 
     /// <summary>Returns null if the cluster no longer exists.</summary>

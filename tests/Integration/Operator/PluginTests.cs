@@ -169,16 +169,17 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("", "bumpRevision: 1000000000")]
+    [InlineData("", null)]
     [InlineData("--bump-revision 2000000000", "bumpRevision: 2000000000")]
     [InlineData("--bump-revision 0", "bumpRevision: 0")]
-    public async Task A_restore_raises_the_revision_by_the_given_amount(string flags, string expected)
+    public async Task A_restore_raises_the_revision_by_the_given_amount(string flags, string? expected)
     {
         await AddStoreAsync("lost");
 
         var (_, output, _) = await RunAsync(server.Kubeconfig, $"restore lost --dry-run {flags}");
 
-        Assert.Contains(expected, output);
+        Assert.Contains("kind: RaftCluster", output);
+        Assert.Equal(expected, output.Split('\n').SingleOrDefault(line => line.Contains("bumpRevision"))?.Trim());
     }
 
     [Fact]

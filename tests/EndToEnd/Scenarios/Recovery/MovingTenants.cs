@@ -2,6 +2,7 @@
 
 using Raft.EndToEnd.Tests.Backups;
 using Raft.EndToEnd.Tests.Environment;
+using Raft.Protocol;
 
 namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 
@@ -11,13 +12,14 @@ public sealed class MovingTenants(SampleCluster shared) : RecoveryScenario(share
     private Guide MoveGuide => new(Environment, "move-a-tenant");
 
     [Fact]
-    public async Task The_plugin_raises_a_new_cluster_and_protects_its_history_and_its_standby()
+    public async Task The_plugin_raises_a_new_cluster_and_protects_its_history_and_its_standby_follows()
     {
+        const string Above = "--above=80000000000000";
         var (pool, standby) = (Track("pool-2"), Track("standby"));
         await Kubernetes.ApplyAsync(pool.Manifest(1));
         await pool.WaitUntilStableAsync(1);
 
-        Assert.Matches("Would raise.*\nRaised the revision from 1 to 1000000000000", await MoveGuide.RunAsync("Raise the target"));
+        Assert.Matches("Would raise.*\nRaised the revision from 1 to [0-9]{14}", await MoveGuide.RunAsync("Raise the target"));
         Assert.Contains("needs no raise", await pool.PluginAsync("raise-revision", "--above=sample"));
 
         await pool.PluginAsync("put", "a", "1");
@@ -27,16 +29,15 @@ public sealed class MovingTenants(SampleCluster shared) : RecoveryScenario(share
               bootstrap:
                 follow: {endpoints: ["https://pool-2-client:2379"], tlsSecretRef: {name: pool-2-client-tls} }
             """);
-        Assert.Contains("would stall for good", await RefusalAsync("--discard-history", "--yes"));
         await Resource(standby).WaitForConditionAsync("Following", reason: "Following");
-        Assert.Contains("would stall for good", await RefusalAsync("--discard-history", "--yes"));
+        await Resource(standby).WaitAsync("the latest version", status => (uint?)status["clusterVersion"] == ClusterVersion.Latest);
 
-        await standby.DeleteWithRetainedVolumesAsync();
-        var json = await pool.PluginAsync("raise-revision", "--above=1000000000000", "--discard-history", "--yes", "-o=json");
-        Assert.Contains("\"revision\": \"2000000000000\"", json);
+        var json = await pool.PluginAsync("raise-revision", Above, "--discard-history", "--yes", "-o=json");
+        Assert.Contains("\"revision\": \"80001000000000\"", json);
+        await Resource(standby).WaitAsync("the standby has skipped", status => (long?)status["standby"]?["revision"] == 80_001_000_000_000);
 
         async Task<string> RefusalAsync(params string[] flags) => (await Assert.ThrowsAsync<CommandFailedException>(
-            () => pool.PluginAsync("raise-revision", ["--above=1000000000000", .. flags]))).Message;
+            () => pool.PluginAsync("raise-revision", [Above, .. flags]))).Message;
     }
 
     [Fact]

@@ -142,7 +142,7 @@ public sealed class CommandTests
         await scenario.BackUpAsync("old");
         await scenario.BackUpAsync("new");
         var folder = Directory.CreateDirectory(Path.Combine(scenario.Cluster.Folder, "output"));
-        var task = new RestoreTask(scenario.Store, BackupScenario.Newest(), new([]), 0, 0) { SnapshotFile = $"{folder.FullName}/a.db" };
+        var task = new RestoreTask(scenario.Store, BackupScenario.Newest(), new([]), 0, 0, 0) { SnapshotFile = $"{folder.FullName}/a.db" };
         var runner = new TaskRunner(new Deleter(scenario.GetPath($"{scenario.Location}/full/new")));
 
         var failure = (await runner.RunAsync(task, TestContext.Current.CancellationToken)).Failure;

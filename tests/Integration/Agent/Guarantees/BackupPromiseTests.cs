@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Agent.Tests.Commands;
@@ -66,14 +65,14 @@ public sealed class BackupPromiseTests
         var lost = (await scenario.PutAsync("lost")).Header.Revision;
         await scenario.Cluster.Members[0].Process!.KillAsync();
 
-        var (advice, seen) = await RestoreAsync("first.db", lost);
-        foreach (var name in (string[])["second.db", "third.db"])
-            (advice, seen) = await RestoreAsync(name, seen, Regex.Match(advice, "--bump-revision=[0-9]+").Value);
+        var seen = lost;
+        foreach (var name in (string[])["first.db", "second.db", "third.db"])
+            seen = await RestoreAsync(name, seen);
 
-        async Task<(string Output, long Revision)> RestoreAsync(string name, long seenRevision, params string[] flags)
+        async Task<long> RestoreAsync(string name, long seenRevision)
         {
             var file = Path.Combine(scenario.Cluster.Folder, name);
-            var run = await CommandRun.OfAsync(CommandRun.VariablesOf(scenario), ["restore", file, .. flags]);
+            await CommandRun.OfAsync(CommandRun.VariablesOf(scenario), ["restore", file]);
             await using var restored = await CommandTests.RestoreClusterAsync(file, size: 1);
             var channel = restored.GetChannel(restored.Members[0]);
             await scenario.Writers.AssertContainedAsync(channel, archived);
@@ -84,7 +83,7 @@ public sealed class BackupPromiseTests
             await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Key, StartRevision = seenRevision + 1 } });
             var resumed = await watch.ResponseStream.ReadAllAsync().FirstAsync(response => !response.Created);
             Assert.True(resumed is { Canceled: true, CompactRevision: > 0 }, $"the resumed watch has received {resumed}");
-            return (run.Output, put.Header.Revision);
+            return put.Header.Revision;
         }
     }
 

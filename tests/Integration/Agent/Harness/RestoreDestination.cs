@@ -26,7 +26,7 @@ internal sealed class RestoreDestination : IAsyncDisposable
     }
 
     public RestoreTask CreateTask(StoreSettings store, RestoreOrigin origin) =>
-        new(store, origin, new MemberAccess([new(Member.Name, Member.PeerUrl)]), ClusterId, MemberId: 7);
+        new(store, origin, new MemberAccess([new(Member.Name, Member.PeerUrl)]), ClusterId, MemberId: 7, BumpRevision: 0);
 
     public async Task KillAndRestartAsync()
     {

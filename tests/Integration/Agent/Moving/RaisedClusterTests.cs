@@ -8,6 +8,7 @@ using Raft.Agent.Tests.Harness;
 using Raft.Agent.Tests.Mirroring;
 using Raft.AgentApi;
 using Raft.Processes;
+using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.Agent.Tests.Mirroring.MirroredClusters;
@@ -19,6 +20,11 @@ public sealed class RaisedClusterTests
 {
     private const long Trillion = 1_000_000_000_000;
 
+    /// <summary>The clock reaches this revision in 2045.</summary>
+    private const long Ahead = 80 * Trillion;
+
+    private static long Clock => RevisionJump.RevisionAt(DateTimeOffset.UtcNow);
+
     [Fact]
     public async Task An_empty_cluster_is_raised_once_and_not_by_a_dry_run()
     {
@@ -28,15 +34,18 @@ public sealed class RaisedClusterTests
         await target.WaitForLeaderAsync();
         var survivor = new KV.KVClient(target.GetChannel(target.Members[1]));
 
-        Assert.Contains($"Would raise the revision from 1 to {Trillion}.", await RaiseRun.OfAsync(target, ["--above=5", "--dry-run"]));
+        Assert.Contains("Would raise the revision from 1 to ", await RaiseRun.OfAsync(target, ["--above=5", "--dry-run"]));
         Assert.Equal(1, await ReadRevisionAsync(survivor));
+        var before = Clock;
         var output = await RaiseRun.AboveAsync(target, source);
         var repeated = JsonNode.Parse(await RaiseRun.OfAsync(target, ["--above", " 999000000000 ", "-w", "json"]))!;
 
-        Assert.Matches("standby.*stalls for good.*new backup", output);
-        Assert.Equal(Trillion, await ReadRevisionAsync(survivor));
-        Assert.Equal((false, $"{Trillion}"), ((bool)repeated["needsRaise"]!, (string?)repeated["revision"]));
-        Assert.Contains($"to {2 * Trillion}.", await RaiseRun.OfAsync(target, ["--above=999000000001"]));
+        var raised = await ReadRevisionAsync(survivor);
+        Assert.InRange(raised, before, Clock);
+        Assert.Equal($"Raised the revision from 1 to {raised}.", output.Trim());
+        Assert.Equal((false, $"{raised}"), ((bool)repeated["needsRaise"]!, (string?)repeated["revision"]));
+        var beyondClock = await RaiseRun.OfAsync(target, [$"--above={Ahead}"]);
+        Assert.Matches($"to {Ahead + RevisionJump.Margin}.*until 2045-.*explicit --bump-revision", beyondClock);
     }
 
     [Fact]
@@ -47,12 +56,41 @@ public sealed class RaisedClusterTests
 
         Assert.Matches("1 keys.*needs --discard-history", await RaiseRun.OfAsync(target, ["--above=5", "--dry-run"]));
         var refusal = await RaiseRun.OfAsync(target, ["--above=5"], expected: 1);
-        Assert.Matches("(?s)stalls for good.*discards their history.*add --discard-history", refusal);
+        Assert.Matches("(?s)discards their history.*add --discard-history", refusal);
         Assert.Equal(2, await ReadRevisionAsync(Keys(target)));
 
         await RaiseRun.OfAsync(target, ["--above=5", "--discard-history"]);
-        Assert.Equal(Trillion, await ReadRevisionAsync(Keys(target)));
+        Assert.InRange(await ReadRevisionAsync(Keys(target)), Trillion, Clock);
         Assert.Equal(["a=1 0"], await ListAsync(Keys(target)));
+    }
+
+    [Theory]
+    [InlineData("--hold-cluster-version=false")]
+    [InlineData("--hold-cluster-version=true")]
+    public async Task A_write_after_the_check_stops_the_raise(string hold)
+    {
+        await using var target = await LocalCluster.StartAsync(1, hold);
+        if (hold.EndsWith("false", StringComparison.Ordinal))
+            await target.WaitForLatestVersionAsync();
+        var calls = target.GetChannel(target.Members[0]).CreateCallInvoker();
+        var raise = await Client.Commands.RevisionRaise.PlanAsync(calls, above: 5, default);
+        await Keys(target).PutAsync(new() { Key = Bytes("a") });
+
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => raise.ExecuteAsync(calls, mayDiscardHistory: false, default));
+
+        Assert.Equal((StatusCode.FailedPrecondition, 2), (refusal.StatusCode, await ReadRevisionAsync(Keys(target))));
+    }
+
+    [Fact]
+    public async Task A_source_without_a_quorum_does_not_count_as_current()
+    {
+        await using var source = await LocalCluster.StartAsync(2);
+        await using var target = await LocalCluster.StartAsync(1);
+        await source.Members[1].Process!.KillAsync();
+
+        var refusal = await RaiseRun.OfAsync(target, ["--above", source.Members[0].ClientUrl], expected: 64);
+
+        Assert.Contains("cannot read the revision", refusal);
     }
 
     [Fact]
@@ -79,10 +117,10 @@ public sealed class RaisedClusterTests
         await pair.StartSourceAsync();
         await RaiseRun.OfAsync(pair.Source, ["--above=5"]);
         await pair.FollowAsync();
-        await StandbyPair.PutAsync(pair.SourceCalls, "a");
-        string[] flags = [$"--above={Trillion}", "--discard-history"];
+        var revision = await StandbyPair.PutAsync(pair.SourceCalls, "a");
+        string[] flags = [$"--above={Ahead}", "--discard-history"];
 
-        Assert.Equal(Trillion + 1, await pair.AssertCaughtUpAsync());
+        Assert.Equal(revision, await pair.AssertCaughtUpAsync());
         Assert.Contains("is a standby", await RaiseRun.OfAsync(pair.Standby.Cluster, flags, expected: 1));
         await pair.PromoteAsync();
         Assert.Contains("frozen source", await RaiseRun.OfAsync(pair.Source, flags, expected: 1));
@@ -90,25 +128,51 @@ public sealed class RaisedClusterTests
     }
 
     [Fact]
-    public async Task A_raise_stalls_an_existing_standby_whose_forced_promotion_then_advises_another_raise()
+    public async Task A_standby_follows_raises_and_its_forced_promotion_stays_above_them()
     {
         await using var pair = new StandbyPair(isEtcd: false);
         await pair.StartSourceAsync();
+        await StandbyPair.PutAsync(pair.SourceCalls, "before");
         await pair.FollowAsync();
-        await RaiseRun.OfAsync(pair.Source, ["--above=5"]);
-        await StandbyPair.PutAsync(pair.SourceCalls, "a");
-        var stalled = await pair.WaitAsync("a stall", status => status.State is { Stall: not null, Report.SourceRevision: > Trillion });
+        await pair.Standby.Cluster.WaitForLatestVersionAsync();
+
+        // The source stays idle after the first raise, and is written to after the second.
+        await RaiseRun.OfAsync(pair.Source, ["--above=5", "--discard-history"]);
+        await pair.AssertCaughtUpAsync();
+        await RaiseRun.OfAsync(pair.Source, [$"--above={Ahead}", "--discard-history"]);
+        await StandbyPair.PutAsync(pair.SourceCalls, "after");
+        var seen = await pair.AssertCaughtUpAsync();
         await pair.Source.Members[0].Process!.KillAsync();
         await pair.WaitAsync("the source is silent", status => !status.State.HasSourceAt(status.NowUnixMs));
+        await pair.PromoteAsync("--force");
 
-        var run = await pair.PromoteAsync("--force");
+        Assert.True(await MustListAgainAsync(pair.Standby.Cluster, seen + 1000));
+    }
 
-        Assert.Contains("raise-revision", stalled.State.Stall);
-        Assert.Contains($"--above {Trillion + 1} --discard-history", run.Output + run.Error);
+    [Theory]
+    [InlineData("put")]
+    [InlineData("delete")]
+    public async Task A_standby_that_has_missed_a_write_before_a_raise_stalls_instead_of_skipping_it(string missed)
+    {
+        await using var pair = new StandbyPair(isEtcd: false);
+        await pair.StartSourceAsync();
+        var revision = await StandbyPair.PutAsync(pair.SourceCalls, "a");
+        await pair.FollowAsync();
+        await pair.Standby.Cluster.WaitForLatestVersionAsync();
+        await pair.Standby.Agent.KillAsync();
+        if (missed == "put")
+            await StandbyPair.PutAsync(pair.SourceCalls, "a", "2");
+        else
+            await Keys(pair.Source).DeleteRangeAsync(new() { Key = Bytes("a") });
+        await RaiseRun.OfAsync(pair.Source, ["--above=5", "--discard-history"]);
+
+        await pair.StartAgentAsync();
+
+        Assert.Equal(revision, (await pair.WaitAsync("a stall", status => status.State.Stall is not null)).Header.Revision);
     }
 
     [Fact]
-    public async Task A_restore_to_a_time_before_the_raise_needs_another_raise_and_a_later_one_does_not()
+    public async Task A_restore_to_a_time_before_or_after_a_raise_makes_watchers_list_again()
     {
         await using var scenario = await BackupScenario.StartAsync();
         long before, seen;
@@ -129,11 +193,7 @@ public sealed class RaisedClusterTests
         }
 
         await using (var earlier = await RestoreAsync("earlier.db", "--revision", $"{before}"))
-        {
-            Assert.InRange(await ReadRevisionAsync(Keys(earlier)), before, seen / 100);
-            await RaiseRun.OfAsync(earlier, [$"--above={Trillion}", "--discard-history"]);
             Assert.True(await MustListAgainAsync(earlier, seen));
-        }
 
         await CommandRun.OfAsync(CommandRun.VariablesOf(scenario), ["backup"]);
         await CommandRun.OfAsync(CommandRun.VariablesOf(scenario), ["verify"]);

@@ -47,7 +47,8 @@ public sealed partial class ReleasedSalvageTests : IAsyncDisposable
         var output = await SalvageAsync(0, directory, PathOf("file"));
 
         Assert.Contains($"{role}. A restore gives a second writable cluster", output, StringComparison.Ordinal);
-        Assert.EndsWith($" to {Reported(output).Revision + 1_000_000_000}", (await RestoreAsync())[0], StringComparison.Ordinal);
+        var carried = Regex.Match(output, "starts at revision ([0-9]{14})").Groups[1].Value;
+        Assert.EndsWith($" from {carried} to {carried}", (await RestoreAsync())[0], StringComparison.Ordinal);
     }
 
     [Theory]
@@ -178,7 +179,7 @@ public sealed partial class ReleasedSalvageTests : IAsyncDisposable
     {
         var member = _cluster.Members[0];
         await using var restore = ChildProcess.Start(
-            ServerProgram.Raft.Path, ["snapshot", "restore", PathOf("file"), $"--data-dir={member.DataDirectory}"]);
+            ServerProgram.Raft.Path, ["snapshot", "restore", PathOf("file"), $"--data-dir={member.DataDirectory}", "--bump-revision=0"]);
         Assert.True(await restore.WaitForExitAsync() == 0, restore.Output);
         _cluster.Start(member);
         await _cluster.WaitUntilReadyAsync();

@@ -71,6 +71,26 @@ public sealed class DamagedBackupTests
         }
     }
 
+    [Theory]
+    [InlineData("data")]
+    [InlineData("manifest")]
+    public async Task A_restore_of_the_latest_state_never_returns_an_older_one_and_prints_the_command_for_that(string damaged)
+    {
+        await using var scenario = await BackupScenario.StartAsync();
+        var older = await scenario.BackUpAsync("older");
+        await scenario.Writers.WaitForWritesAsync();
+        await scenario.BackUpAsync("newer");
+        await File.AppendAllTextAsync(scenario.GetPath(Assert.Single(await scenario.ListAsync($"full/newer/{damaged}"))), "x");
+        var (variables, file) = (CommandRun.VariablesOf(scenario), Path.Combine(scenario.Cluster.Folder, "latest.db"));
+
+        var refusal = await CommandRun.OfAsync(variables, ["restore", file], expected: AgentExitCodes.UnusableData);
+
+        Assert.False(File.Exists(file));
+        var command = refusal.Error.Split('`')[1].Split(' ');
+        var run = await CommandRun.OfAsync(variables, [.. command[1..], "-o=json"]);
+        Assert.Equal(older.Revision, (long)run.Json["restore"]!["originalRevision"]!);
+    }
+
     [Fact]
     public async Task A_missing_segment_only_prevents_restores_to_later_targets()
     {
@@ -97,7 +117,7 @@ public sealed class DamagedBackupTests
     public async Task Only_the_hash_comparison_detects_an_intact_snapshot_with_the_wrong_content()
     {
         await using var scenario = await BackupScenario.StartAsync();
-        var older = await scenario.BackUpAsync("older");
+        await scenario.BackUpAsync("older");
         await scenario.Writers.WaitForWritesAsync();
         await scenario.BackUpAsync("newer");
         using var repository = scenario.OpenRepository();
@@ -109,9 +129,9 @@ public sealed class DamagedBackupTests
         await target.PublishAsync(manifest with { Data = await target.UploadAsync(stale.ReadChunksAsync(default), default) }, default);
 
         await ExpectDamageAsync();
-        var restored = await scenario.RestoreAsync(BackupScenario.Newest());
-        Assert.Equal(older.Uri, restored.Uri);
-        Assert.Contains("full/newer/data-", restored.Warning, StringComparison.Ordinal);
+        await using var destination = await RestoreDestination.StartAsync();
+        await scenario.FailAsync(
+            destination.CreateTask(scenario.Store, BackupScenario.Newest()), AgentFailureReason.BackupDamaged, "/newer/data-");
 
         scenario.Safeguards = new WithoutHashComparison();
         await Assert.ThrowsAsync<EqualException>(ExpectDamageAsync);

@@ -15,7 +15,6 @@ namespace Raft.Agent.Tests.Restoring;
 /// <summary>Executes the commands for plain machines in <c>docs/how-to/salvage.md</c>. Only the paths are replaced.</summary>
 public sealed partial class SalvageGuideTests
 {
-    private const long Bump = 1_000_000_000;
 
     private static readonly ByteString All = ByteString.CopyFrom(0);
 
@@ -150,7 +149,8 @@ public sealed partial class SalvageGuideTests
     {
         var actual = await new KV.KVClient(channel).RangeAsync(new() { Key = All, RangeEnd = All });
         Assert.Equal(expected.Kvs, actual.Kvs);
-        Assert.Equal(revision + Bump, actual.Header.Revision);
+        var clock = Protocol.RevisionJump.RevisionAt(DateTimeOffset.UtcNow);
+        Assert.InRange(actual.Header.Revision, Math.Max(revision, clock - Protocol.RevisionJump.Margin), clock);
     }
 
     private static async Task<string> RunAsync(LocalCluster cluster, LocalMember member, int block, int exitCode = 0)

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Globalization;
+using System.Text.RegularExpressions;
 using Google.Protobuf;
+using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Agent.Layout;
 using Raft.Agent.Restoring;
 using Raft.Agent.RollingBack;
@@ -21,7 +24,7 @@ public sealed class WrongClockTests
 
     /// <summary>The model knows when each write has really happened.</summary>
     [Fact]
-    public async Task A_restore_has_all_writes_before_its_time_and_after_one_jump_has_later_ones_only_with_a_warning()
+    public async Task A_restore_has_the_state_of_its_time_or_fails_and_lists_the_states_that_fit()
     {
         await using var scenario = await BackupScenario.StartAsync();
         await scenario.Writers.StopAsync();
@@ -43,22 +46,26 @@ public sealed class WrongClockTests
             var target = before == 0 ? backup.CompletedAt.AddSeconds(2) : times[before - 1].AddSeconds(2);
             var task = destination.CreateTask(scenario.Store, BackupScenario.Newest(new(target)));
 
-            var restored = (await scenario.SucceedAsync(task)).Restore!;
+            var result = await new TaskRunner(NullLogger.Instance).RunAsync(task, TestContext.Current.CancellationToken);
 
-            var expected = backup.Revision + before;
-            Assert.True(restored.Revision >= expected, $"seed {seed}: stopped at {restored.Revision} instead of {expected}");
+            // Each entry is one write.
+            List<long> writes = result.Restore is { } restored
+                ? [restored.Revision - backup.Revision]
+                : [.. Regex.Matches(result.Failure!.Message, "--log-index ([0-9]+)").Select(CountWrites)];
+            Assert.True(result.Failure is null or { Reason: AgentFailureReason.TargetAmbiguous }, $"seed {seed}: {result.Failure}");
+            Assert.True(writes[^1] >= before, $"seed {seed}: stopped after {writes[^1]} writes instead of {before}");
             if (seed % 3 == 2)
                 continue; // bursts from several wrong clocks can agree with each other
 
-            Assert.True(
-                restored.Warning?.Contains($"revision {restored.Revision}.", StringComparison.Ordinal) ?? restored.Revision == expected,
-                $"seed {seed}: restored {restored.Revision} instead of {expected}. {restored.Warning}");
+            Assert.True(result.Failure is not null || writes[0] == before, $"seed {seed}: restored {writes[0]} writes instead of {before}");
 
             // Single wrong timestamps, or one burst of them, matter only if they are next to the target.
             var neighbours = jumps[Math.Max(0, before - 2)..Math.Min(Writes, before + 2)];
             if (neighbours.All(jump => jump == TimeSpan.Zero))
-                Assert.True(restored.Warning is null, $"seed {seed}: {restored.Warning}");
+                Assert.True(result.Failure is null, $"seed {seed}: {result.Failure}");
         }
+
+        long CountWrites(Match choice) => long.Parse(choice.Groups[1].Value, CultureInfo.InvariantCulture) - backup.LogIndex;
     }
 
     [Fact]

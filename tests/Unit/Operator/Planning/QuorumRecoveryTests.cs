@@ -353,7 +353,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void A_second_recovery_can_restore_a_backup_of_the_original_cluster_with_a_larger_revision_bump()
+    public void A_second_recovery_can_restore_a_backup_of_the_original_cluster_and_jumps_again()
     {
         _simulation.Agent.AddBackup("nightly", Status.ClusterId!, [-1]);
         _simulation.Approve(LoseQuorum());
@@ -364,7 +364,7 @@ public sealed class QuorumRecoveryTests
         _simulation.Approve($"restore/nightly/1/{Status.ClusterId}");
         _simulation.Settle();
 
-        Assert.Equal(2 * BootstrapSpec.DefaultBumpRevision, Assert.Single(_simulation.Agent.Attempts).BumpRevision);
+        Assert.Null(Assert.Single(_simulation.Agent.Attempts).BumpRevision);
     }
 
     [Fact]

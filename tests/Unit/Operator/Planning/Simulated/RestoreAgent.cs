@@ -70,7 +70,9 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
         var cached = job with { Spec = null };
         Job = AgentJobView.From(cached, pod: null, isNodeLost: false, kubernetes.Now) with { Uid = kubernetes.NextUid() };
         var task = AgentProtocol.DecodeTask(job.Spec.Template.Spec.Containers[0].Env[0].Value);
-        Attempts.Add(task is ImportTask import ? new(null!, null!, import.Member, import.ClusterId, import.MemberId) : (RestoreTask)task);
+        Attempts.Add(task is ImportTask import
+            ? new(null!, null!, import.Member, import.ClusterId, import.MemberId, BumpRevision: 0)
+            : (RestoreTask)task);
         (_sent, _isImport) = (0, task is ImportTask);
     }
 
@@ -106,7 +108,7 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
         else if (kubernetes.Pods.GetValueOrDefault(0) is not { Running: true } pod)
             Fail(AgentFailureReason.MemberUnavailable);
         else if (pod.Claim!.Disk.Cluster?.Value == task.ClusterId)
-            Job = Job with { Result = new() { Restore = new("file:///backup", Stored.Count, task.BumpRevision, Warning) } };
+            Job = Job with { Result = new() { Restore = new("file:///backup", Stored.Count, task.BumpRevision ?? 0, Warning) } };
         else if (pod.Claim.Disk.Cluster is not null)
             Fail(AgentFailureReason.MemberRejected);
         else if (++_sent == Messages)

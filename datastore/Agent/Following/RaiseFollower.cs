@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Client.Reading;
+using Raft.Protocol;
+using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
+
+namespace Raft.Agent.Following;
+
+/// <summary>Lets a standby skip the revisions that its source has skipped in a raise.</summary>
+internal sealed class RaiseFollower(SourceCluster source, StandbyCluster standby)
+{
+    /// <summary>Call this if the source lacks the standby's next revision.</summary>
+    /// <returns>The standby's new status, or null if it has missed writes, or cannot skip.</returns>
+    public async Task<StandbyStatus?> TrySkipAsync(StandbyStatus status, CancellationToken stop)
+    {
+        var from = status.Header.Revision;
+        if (status.ClusterVersion < ClusterVersion.RevisionJumps || status.State.StagedChanges > 0)
+            return null;
+        if ((await source.ReadAsync(status, stop)).Own?.CompactedRevision is not { } to || to <= from)
+            return null;
+        if (!await HasSameKeysAsync(from, to, stop))
+            return null;
+        return await standby.ChangeAsync(status, new() { Skip = new() { From = from, To = to } }, stop);
+    }
+
+    /// <summary>If the source has no later key, its keys are a subset of the standby's, so equal counts prove equal keys.</summary>
+    private async Task<bool> HasSameKeysAsync(long own, long ofSource, CancellationToken stop)
+    {
+        var (first, end) = KeyInterval.All;
+        var all = new RangeRequest { Key = first, RangeEnd = end, Serializable = true, CountOnly = true, Revision = own };
+        var later = new RangeRequest { Key = first, RangeEnd = end, Revision = ofSource, MinModRevision = own + 1, KeysOnly = true };
+        later.Limit = 1;
+        var found = await source.Members.CallAsync(member => new KV.KVClient(member).RangeAsync(later, StandbyCluster.Options(stop)));
+        return found.Kvs.Count == 0 && found.Count == (await standby.RangeAsync(all, stop)).Count;
+    }
+}
