@@ -948,10 +948,9 @@ spec:
                         bumpRevision:
                           type: integer
                           format: int64
-                          description: Amount to add to the revision, so that clients notice that the state has gone back in time. Unless it is 0, all earlier revisions become compacted.
+                          description: Amount to add to the revision. 0 keeps the revision and the history. If unset, the revision jumps to the clock, so that none is used twice.
                           minimum: 0
                           maximum: 1000000000000
-                          default: 1000000000
                       description: Restores a backup of a RaftCluster.
                     etcd:
                       type: object
@@ -1020,10 +1019,9 @@ spec:
                         bumpRevision:
                           type: integer
                           format: int64
-                          description: Amount to add to the revision. Set it if etcd accepted writes after the snapshot. Unless it is 0, all earlier revisions become compacted.
+                          description: Amount to add to the revision. 0 keeps the revision and the history. If unset, the revision jumps to the clock, so that none is used twice.
                           minimum: 0
                           maximum: 1000000000000
-                          default: 0
                       required:
                         - storeRef
                         - key
@@ -1337,10 +1335,7 @@ spec:
                       description: Revision of this cluster after the restore.
                     warning:
                       type: string
-                      description: Set if the restore skipped a damaged backup, whose writes may then be missing, or if the target time was ambiguous.
-                    ambiguousTime:
-                      type: boolean
-                      description: True if several states fitted the target time, because clocks were wrong. The warning lists them.
+                      description: Set if an older backup and the archive have replaced a damaged backup.
                     mirror:
                       type: object
                       properties:
