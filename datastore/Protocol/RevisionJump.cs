@@ -26,7 +26,7 @@ public static class RevisionJump
     /// <summary>Returns the amount that takes a store to <see cref="After"/>.</summary>
     public static long BumpOf(long revision, DateTimeOffset now) => After(revision, now) - revision;
 
-    /// <summary>Returns the revision that the clock stands for, or 0 if the clock is obviously wrong.</summary>
+    /// <summary>Converts a time to a revision. Returns 0 if the clock is obviously wrong.</summary>
     public static long RevisionAt(DateTimeOffset time) =>
         (time - Epoch).Ticks / Unit.Ticks is > 0 and <= ClockMax and var clock ? clock : 0;
 

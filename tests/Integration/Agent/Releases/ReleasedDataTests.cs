@@ -141,7 +141,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     {
         new Release(release).ExtractFixture(_cluster.Folder);
         await using var restore = ChildProcess.Start(
-            ServerProgram.Raft.Path, ["snapshot", "restore", PathOf("snapshot"), $"--data-dir={Member.DataDirectory}", "--bump-revision=0"]);
+            ServerProgram.Raft.Path,
+            ["snapshot", "restore", PathOf("snapshot"), $"--data-dir={Member.DataDirectory}", "--bump-revision=0"]);
         Assert.True(await restore.WaitForExitAsync() == 0, restore.Output);
 
         // Later releases save etcd's format, which has no client sessions.
