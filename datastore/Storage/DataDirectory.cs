@@ -20,6 +20,7 @@ namespace Raft.Storage;
 /// log/          the write-ahead log; with the file INCOMPLETE if it is known to have lost entries
 /// store/        the RocksDB database
 /// forced        exists while --force-new-cluster has acted and is still set
+/// restored      exists from `snapshot restore` until the first start
 /// fixtures/     self-signed certificates, if any
 /// staging/      snapshots that are being sent or received; emptied at each start
 /// restoring/    exists while a replacement for the identity, the log and the store is prepared
@@ -45,6 +46,7 @@ public sealed class DataDirectory : IDisposable
     public const string StoreName = "store";
     public const string StagingName = "staging";
     public const string ForcedName = "forced";
+    public const string RestoredName = "restored";
     public const string CertificatesName = "fixtures";
     internal const string InitializingName = "initializing";
     internal const string LogName = "log";
@@ -269,7 +271,7 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Whether the member needs the entry with this name, if it exists.</summary>
     internal static bool IsOwnEntry(string name) => name.Replace(AtomicFile.TemporarySuffix, "", StringComparison.Ordinal)
         is LockName or IdentityFile.Name or PeersFile.Name or LogName or StoreName or StagingName or CertificatesName or ForcedName
-        or InitializingName or DirectoryReplacement.Name;
+        or RestoredName or InitializingName or DirectoryReplacement.Name;
 
     private void ReadIdentity()
     {

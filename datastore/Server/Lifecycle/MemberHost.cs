@@ -129,7 +129,8 @@ internal sealed class MemberHost(
             }
         }
 
-        await RunAsync(checksSettings: options.InitialClusterState != InitialClusterState.Await && !options.ForceNewCluster);
+        RestoredMembers.CheckFirstStart(_directory.Identity!, options);
+        await RunAsync();
         if (_member?.RestoredRevision is { } revision)
         {
             audit.AddEvent("Restore", revision); // `snapshot restore` has run without a member, and thus without an audit log
@@ -252,7 +253,7 @@ internal sealed class MemberHost(
         }
     }
 
-    private async Task RunAsync(bool checksSettings = false)
+    private async Task RunAsync()
     {
         if (IsFenced)
         {
@@ -261,8 +262,8 @@ internal sealed class MemberHost(
         }
 
         _member = await MemberStart.StartAsync(
-            options, CreatePeerOptions(), _directory!, endpoint, Fail, source => _removal.TrySetResult(source), checksSettings, audit,
-            limits, time, loggers);
+            options, CreatePeerOptions(), _directory!, endpoint, Fail, source => _removal.TrySetResult(source), audit, limits, time,
+            loggers);
         Volatile.Write(ref _running, _member);
         _retirement ??= RetireWhenRemovedAsync();
         if (IsRemoved)

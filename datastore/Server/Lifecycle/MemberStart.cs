@@ -26,11 +26,10 @@ internal static class MemberStart
     /// Called when this member learns that it has been removed from the cluster. The argument describes how the removal was detected. May
     /// be called more than once, even before this method returns.
     /// </param>
-    /// <param name="checksSettings">Whether restored data must match the initial cluster in the settings.</param>
-    /// <exception cref="CannotStartException">This member's data may be corrupt, or contradicts the settings.</exception>
+    /// <exception cref="CannotStartException">This member's data may be corrupt.</exception>
     public static async Task<RunningMember> StartAsync(
         ServerOptions options, PeerOptions connections, DataDirectory directory, PeerEndpoint endpoint, Action<Exception> failed,
-        Action<string> removed, bool checksSettings, AuditLog audit, LimitTable limits, TimeProvider time, ILoggerFactory loggers)
+        Action<string> removed, AuditLog audit, LimitTable limits, TimeProvider time, ILoggerFactory loggers)
     {
         var (identity, logger) = (directory.Identity!, loggers.CreateLogger<RunningMember>());
 
@@ -97,11 +96,6 @@ internal static class MemberStart
         logger.IdentityKnown(identity.MemberId, identity.ClusterId);
         try
         {
-            if (isRestored && checksSettings)
-            {
-                RestoredMembers.Check(identity, options);
-            }
-
             if (options.InitialCorruptCheck && !node.Status.IsRemoved && !store.Damage.IsFound)
             {
                 await member.Corruption.CheckBeforeServingAsync(store.SizeBytes.InUse, CancellationToken.None);

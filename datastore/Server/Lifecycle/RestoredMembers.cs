@@ -8,9 +8,20 @@ namespace Raft.Server.Lifecycle;
 /// <summary>Keeps members that were each restored without the others from starting as separate clusters.</summary>
 internal static class RestoredMembers
 {
-    /// <summary>As in etcd, the settings may list fewer members than the restore, and may rename this one.</summary>
+    /// <summary>Does nothing unless <c>snapshot restore</c> has filled the directory, and no start has passed this check since.</summary>
     /// <exception cref="CannotStartException">The settings list another member that the restored cluster lacks.</exception>
-    public static void Check(MemberIdentity identity, ServerOptions options)
+    public static void CheckFirstStart(MemberIdentity identity, ServerOptions options)
+    {
+        var marker = Path.Combine(options.DataDirectory, DataDirectory.RestoredName);
+        if (!File.Exists(marker))
+            return;
+        if (options is { InitialClusterState: not InitialClusterState.Await, ForceNewCluster: false })
+            Check(identity, options);
+        File.Delete(marker);
+    }
+
+    /// <summary>As in etcd, the settings may list fewer members than the restore, and may rename this one.</summary>
+    private static void Check(MemberIdentity identity, ServerOptions options)
     {
         var restored = identity.InitialMembers;
         var missing = options.InitialCluster

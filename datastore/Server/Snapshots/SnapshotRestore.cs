@@ -51,6 +51,7 @@ internal static class SnapshotRestore
         try
         {
             var revision = await FillAsync(directory, identity, snapshot, settings.RevisionBump);
+            await File.WriteAllBytesAsync(Path.Combine(target, DataDirectory.RestoredName), []);
             new RealDisk(existed ? target : Path.GetDirectoryName(target)!).SyncDirectory();
             return (identity, revision);
         }
