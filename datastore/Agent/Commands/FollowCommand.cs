@@ -22,7 +22,7 @@ internal static class FollowCommand
         new("source-", Variables, ("endpoints", "Comma-separated client URLs of the source."));
 
     private static readonly ConnectionOptions Peers =
-        new("peer-", Variables, ("urls", "Comma-separated peer URLs of all members of the standby. Only the import needs them."));
+        new("peer-", Variables, ("urls", "Comma-separated peer URLs of all members of the standby, for the import and for upgrades."));
 
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(5);
 
@@ -77,8 +77,7 @@ internal static class FollowCommand
                 throw MemberJoin.OtherCluster(id);
 
             var follower = new SourceFollower(link, status, call.Output);
-            var join = new MemberJoin(peerPorts, id, link.Standby, call.Output);
-            await Together.RunAsync(async ended => status = await follower.RunAsync(ended), [join.RunAsync], call.Stop);
+            await Together.RunAsync(async ended => status = await follower.RunAsync(ended), [ended => CompleteAsync(id, ended)], call.Stop);
             call.Print(StandbyText.ToJson(status), "The cluster has been promoted, so there is nothing to follow.");
         }
         catch (Exception) when (call.Stop.IsCancellationRequested)
@@ -87,6 +86,12 @@ internal static class FollowCommand
         }
 
         return 0;
+
+        async Task CompleteAsync(ulong id, CancellationToken ended)
+        {
+            await new MemberJoin(peerPorts, id, link.Standby, call.Output).RunAsync(ended);
+            await new VersionRaise(peerPorts, link.Standby).RunAsync(ended);
+        }
     }
 
     private static async Task<StandbyStatus> AwaitStandbyAsync(StandbyLink link, CancellationToken stop)
