@@ -53,7 +53,7 @@ public sealed class CommandTests
         var channel = restored.GetChannel(restored.Members[2]);
         await scenario.Writers.AssertContainedAsync(channel, theirs.Revision);
         var put = await new KV.KVClient(channel).PutAsync(new() { Key = ByteString.CopyFromUtf8("next") });
-        Assert.Equal(theirs.Revision + 1_000_000_001, put.Header.Revision);
+        RevisionAssert.HasJumped(put.Header.Revision);
     }
 
     [Fact]

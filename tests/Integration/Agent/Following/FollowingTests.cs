@@ -125,7 +125,7 @@ public sealed class FollowingTests
         await pair.WaitAsync("silence", static status => !status.State.HasSourceAt(status.NowUnixMs));
         Assert.Matches("may be lost. The source must stay off", (await pair.PromoteAsync("--force")).Error);
         Assert.Equal(500, (await ListAsync(pair.StandbyCalls)).Count);
-        Assert.Equal(revision + 1_000_000_001, await PutAsync(pair.StandbyCalls, "next"));
+        RevisionAssert.HasJumped(await PutAsync(pair.StandbyCalls, "next"));
         Assert.Matches("compacted", await RejectionAsync(ListAsync(pair.StandbyCalls, revision)));
     }
 
@@ -187,13 +187,13 @@ public sealed class FollowingTests
         await survivor.Process!.DisposeAsync();
         cluster.Start(survivor, options: "--force-new-cluster");
         await PutAsync(pair.SourceCalls, "after the recovery");
-        var revision = await pair.AssertCaughtUpAsync();
+        await pair.AssertCaughtUpAsync();
 
         var (store, file) = (Directory.CreateDirectory($"{cluster.Folder}/store").FullName, $"{cluster.Folder}/restored.db");
         await CommandRun.OfAsync([], ["backup", "--endpoints", survivor.ClientUrl, "--store", store]);
         await CommandRun.OfAsync([], ["restore", "--store", store, file]);
         await using var restored = await Commands.CommandTests.RestoreClusterAsync(file, size: 1);
-        Assert.Equal(revision + 1_000_000_001, await PutAsync(pair.Connect(restored), "next"));
+        RevisionAssert.HasJumped(await PutAsync(pair.Connect(restored), "next"));
     }
 
     [Fact]

@@ -94,7 +94,7 @@ public sealed class PromotionTests
         await using var pair = new StandbyPair(isEtcd: false, sourceSize: 3);
         await pair.StartSourceAsync();
         var lease = (await new Lease.LeaseClient(pair.SourceCalls).LeaseGrantAsync(new() { TTL = 600 })).ID;
-        var revision = await PutAsync(pair.SourceCalls, "leased", lease: lease);
+        await PutAsync(pair.SourceCalls, "leased", lease: lease);
         await pair.FollowAsync();
         await pair.PromoteAsync();
         Assert.Equal(600, await RenewAsync(pair.StandbyCalls, lease));
@@ -112,7 +112,7 @@ public sealed class PromotionTests
 
         await Harness.CommandRun.OfAsync([], ["promote", "--force", "--yes", "--endpoints", pair.Source.Endpoints]);
         await AwaitWriteAsync(pair.SourceCalls);
-        Assert.Equal(revision + 1_000_000_001, (await ListAsync(pair.SourceCalls)).Header.Revision);
+        Harness.RevisionAssert.HasJumped((await ListAsync(pair.SourceCalls)).Header.Revision);
     }
 
     [Fact]

@@ -93,7 +93,7 @@ public sealed class BackupHistoryTests
         foreach (var name in (string[])["expired", "current"])
         {
             await StandbyPair.PutAsync(scenario.Cluster.GetChannel(member).CreateCallInvoker(), name);
-            await scenario.BackUpAsync(name);
+            await scenario.SucceedAsync(scenario.Backup(name));
         }
 
         await scenario.SucceedAsync(scenario.Retention(new(Last: 1)));

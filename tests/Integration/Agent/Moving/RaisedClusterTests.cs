@@ -65,13 +65,11 @@ public sealed class RaisedClusterTests
     }
 
     [Theory]
-    [InlineData("--hold-cluster-version=false")]
-    [InlineData("--hold-cluster-version=true")]
-    public async Task A_write_after_the_check_stops_the_raise(string hold)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_write_after_the_check_stops_the_raise(bool holdsVersion)
     {
-        await using var target = await LocalCluster.StartAsync(1, hold);
-        if (hold.EndsWith("false", StringComparison.Ordinal))
-            await target.WaitForLatestVersionAsync();
+        await using var target = await LocalCluster.StartAsync(1, holdsVersion ? ["--hold-cluster-version"] : []);
         var calls = target.GetChannel(target.Members[0]).CreateCallInvoker();
         var raise = await Client.Commands.RevisionRaise.PlanAsync(calls, above: 5, default);
         await Keys(target).PutAsync(new() { Key = Bytes("a") });

@@ -71,7 +71,7 @@ public sealed class RpcAccessTests : IAsyncLifetime
         ("etcdserverpb.Watch/Watch", Callers.Users, new WatchRequest { CreateRequest = new() { Key = A } }),
         ("etcdserverpb.Lease/LeaseGrant", Callers.Users, new LeaseGrantRequest { TTL = 60 }),
         ("etcdserverpb.Lease/LeaseRevoke", Callers.Users, new LeaseRevokeRequest { ID = 5 }),
-        ("etcdserverpb.Lease/LeaseKeepAlive", Callers.Clients, new LeaseKeepAliveRequest { ID = 5 }),
+        ("etcdserverpb.Lease/LeaseKeepAlive", Callers.Users, new LeaseKeepAliveRequest { ID = 5 }),
         ("etcdserverpb.Lease/LeaseTimeToLive", Callers.Users, new LeaseTimeToLiveRequest { ID = 5 }),
         ("etcdserverpb.Lease/LeaseLeases", Callers.Users, new LeaseLeasesRequest()),
         ("etcdserverpb.Cluster/MemberList", Callers.Users, new MemberListRequest()),
