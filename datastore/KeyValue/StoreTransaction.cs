@@ -82,6 +82,9 @@ public sealed class StoreTransaction
     /// <inheritdoc cref="Overlay.LiveGrowth"/>
     internal long LiveGrowth => _overlay.LiveGrowth;
 
+    /// <inheritdoc cref="Overlay.KeyGrowth"/>
+    internal long KeyGrowth => _overlay.KeyGrowth;
+
     /// <inheritdoc cref="Overlay.ObsoleteBytes"/>
     internal long ObsoleteBytes => _overlay.ObsoleteBytes;
 

@@ -139,6 +139,12 @@ public sealed class StoreView : IDisposable
         return response;
     }
 
+    /// <summary>Returns the revision for a compaction of the oldest history, and about how much that would free.</summary>
+    /// <param name="bytesMax">The measurement ends at the first revision that reaches this size.</param>
+    /// <param name="writtenByUnixMs">It also ends before the first revision that was written after this time.</param>
+    public (long Revision, long Bytes) MeasureOldestHistory(long bytesMax, long writtenByUnixMs) =>
+        Compacting.OldestHistory.Measure(Reader, State, bytesMax, writtenByUnixMs);
+
     /// <summary>Enumerates the quotas, sorted by prefix. The view must stay open during the enumeration.</summary>
     public IEnumerable<QuotaStatus> Quotas() => QuotaSet.ReadAll(Reader);
 

@@ -115,6 +115,9 @@ internal static partial class LogMessages
         23, LogLevel.Information, "Compacting the store up to revision {Revision}, as configured by --auto-compaction-retention")]
     public static partial void AutoCompacting(this ILogger logger, long revision);
 
+    [LoggerMessage(193, LogLevel.Information, "Compacted the store up to revision {Revision}, because it is nearly full")]
+    public static partial void CompactedForQuota(this ILogger logger, long revision);
+
     [LoggerMessage(24, LogLevel.Warning, "Failed to compact the store up to revision {Revision}; retrying in {Delay}: {Error}")]
     public static partial void AutoCompactionFailed(this ILogger logger, long revision, TimeSpan delay, string error);
 

@@ -137,7 +137,7 @@ public sealed class ConcurrentStore : IDisposable
         for (var i = 0; i < transaction.TokenChanges.Count; i++)
             Tokens.Apply(transaction.TokenChanges[i]);
 
-        var (growth, obsoleteBytes) = (transaction.LiveGrowth, transaction.ObsoleteBytes);
+        var (growth, keyGrowth, obsoleteBytes) = (transaction.LiveGrowth, transaction.KeyGrowth, transaction.ObsoleteBytes);
         lock (_live.Gate)
         {
             lock (_summaries.Gate)
@@ -147,7 +147,7 @@ public sealed class ConcurrentStore : IDisposable
                     PublishState();
             }
 
-            _live.Add(growth, obsoleteBytes);
+            _live.Add(growth, keyGrowth, obsoleteBytes);
             Volatile.Write(ref _writtenBytes, _writtenBytes + Math.Max(0, growth + obsoleteBytes));
         }
 

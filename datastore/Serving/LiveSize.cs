@@ -12,15 +12,19 @@ namespace Raft.Serving;
 public sealed class LiveSize
 {
     private readonly Func<StoreView> _openView;
-    private long? _initial;
-    private long _growth;
+    private (long Bytes, long KeyBytes)? _initial;
+    private (long Bytes, long KeyBytes) _growth;
     private long _bytes = -1;
+    private long _keyBytes = -1;
     private long _obsoleteBytes;
 
     internal LiveSize(Func<StoreView> openView) => _openView = openView;
 
     /// <summary>The estimate in bytes, or null until a <see cref="Scan"/> has succeeded.</summary>
     public long? Bytes => Volatile.Read(ref _bytes) is >= 0 and var bytes ? bytes : null;
+
+    /// <summary>The part of <see cref="Bytes"/> that the existing keys need. The rest is history.</summary>
+    public long? KeyBytes => Volatile.Read(ref _keyBytes) is >= 0 and var bytes ? bytes : null;
 
     /// <summary>The total size of the records that commits have made obsolete. It never decreases.</summary>
     public long ObsoleteBytes => Volatile.Read(ref _obsoleteBytes);
@@ -32,37 +36,45 @@ public sealed class LiveSize
     public void Scan(Action onProgress)
     {
         StoreView view;
-        long initial;
+        (long Bytes, long KeyBytes) counted, measured;
         lock (Gate)
-            (view, initial) = (_openView(), -_growth);
-
+            (view, counted) = (_openView(), _growth);
         using (view)
-            initial += Measure(view, onProgress);
-
+            measured = Measure(view, onProgress);
         lock (Gate)
-            Publish(_initial = initial);
+        {
+            _initial = (measured.Bytes - counted.Bytes, measured.KeyBytes - counted.KeyBytes);
+            Publish();
+        }
     }
 
-    /// <summary>Returns the size of a view, by a scan.</summary>
-    public static long Measure(StoreView view, Action onProgress)
+    /// <summary>Returns the sizes of a view, by a scan.</summary>
+    public static (long Bytes, long KeyBytes) Measure(StoreView view, Action onProgress)
     {
-        var bytes = 0L;
+        var (bytes, keyBytes) = (0L, 0L);
         using var cursor = view.Reader.OpenCursor();
         for (var hasCurrent = cursor.SeekAtOrAfter([0]); hasCurrent; hasCurrent = cursor.MoveNext())
         {
             onProgress();
             bytes += RecordSize.OfRecord(cursor.Key, cursor.Value);
+            keyBytes += RecordSize.OfKeyRecord(cursor.Key, cursor.Value);
         }
 
-        return bytes;
+        return (bytes, keyBytes);
     }
 
-    internal void Add(long growth, long obsoleteBytes)
+    internal void Add(long growth, long keyGrowth, long obsoleteBytes)
     {
-        _growth += growth;
+        _growth = (_growth.Bytes + growth, _growth.KeyBytes + keyGrowth);
         Volatile.Write(ref _obsoleteBytes, _obsoleteBytes + obsoleteBytes);
-        Publish(_initial);
+        Publish();
     }
 
-    private void Publish(long? initial) => Volatile.Write(ref _bytes, initial is { } known ? Math.Max(0, known + _growth) : -1);
+    private void Publish()
+    {
+        if (_initial is not { } initial)
+            return;
+        Volatile.Write(ref _keyBytes, Math.Max(0, initial.KeyBytes + _growth.KeyBytes));
+        Volatile.Write(ref _bytes, Math.Max(0, initial.Bytes + _growth.Bytes));
+    }
 }

@@ -11,6 +11,9 @@ internal static class RecordSize
     public static long OfVersion(ReadOnlySpan<byte> version) =>
         version.IsEmpty ? 0 : OverheadBytes + StoredVersion.CompleteLengthOf(version);
 
+    /// <summary>Returns 0 unless the version is that of an existing key.</summary>
+    public static long OfKey(ReadOnlySpan<byte> version) => StoredVersion.Exists(version) ? OfVersion(version) : 0;
+
     public static long OfChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> replaced) =>
         replaced.IsEmpty ? OverheadBytes + key.Length : OfVersion(replaced);
 
@@ -24,6 +27,14 @@ internal static class RecordSize
         KeyLayout.Current or KeyLayout.Deleted => OfVersion(value),
         KeyLayout.Changes => OfChange(new StoredChange(value)),
         KeyLayout.Attachments or KeyLayout.Times => storeKey.Length + value.Length,
+        _ => 0,
+    };
+
+    /// <summary>Like <see cref="OfRecord"/>, but returns 0 for the records that a compaction can remove.</summary>
+    public static long OfKeyRecord(ReadOnlySpan<byte> storeKey, ReadOnlySpan<byte> value) => storeKey[0] switch
+    {
+        KeyLayout.Current => OfKey(value),
+        KeyLayout.Attachments => OfRecord(storeKey, value),
         _ => 0,
     };
 }

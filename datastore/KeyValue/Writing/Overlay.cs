@@ -61,6 +61,9 @@ internal sealed class Overlay : IStateReader
     /// <summary>How much this transaction changes the total <see cref="Layout.RecordSize"/> of the keys and their history.</summary>
     public long LiveGrowth { get; set; }
 
+    /// <summary>The part of <see cref="LiveGrowth"/> that belongs to the existing keys, which no compaction removes.</summary>
+    public long KeyGrowth { get; set; }
+
     /// <summary>The size of the records that this transaction overwrites or deletes. They stay on disk until files are merged.</summary>
     public long ObsoleteBytes { get; set; }
 
@@ -86,7 +89,7 @@ internal sealed class Overlay : IStateReader
     /// <summary>Discards all changes and starts a new transaction.</summary>
     public void Begin(CommittedReader committed)
     {
-        (LiveGrowth, ObsoleteBytes) = (0, 0);
+        (LiveGrowth, KeyGrowth, ObsoleteBytes) = (0, 0, 0);
         var wasLarge = _writes.Count > KeptWritesMax || _indices.Capacity > 2 * KeptWritesMax;
 
         // Clear large arrays too. Until a full collection, each small one would follow their references, and copy the garbage.

@@ -201,6 +201,7 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
         StoredChange.SetFlags(change.Span, isDelete, isIndexed);
         overlay.Put(changeKey, change);
         overlay.LiveGrowth += RecordSize.OfVersion(version.Span) + (replaced.IsEmpty ? RecordSize.OfChange(key, default) : 0);
+        overlay.KeyGrowth += RecordSize.OfKey(version.Span) - RecordSize.OfKey(replaced.Span);
         overlay.ObsoleteBytes += replaced.Length;
 
         events.Add(new StoreEvent(type, revision, position.Sub, StoredVersion.PairOf(version), previous)
@@ -217,7 +218,9 @@ internal sealed class RevisionWriter(Overlay overlay, ByteArena arena, List<Stor
             overlay.Delete(KeyLayout.AttachedKey(old, key));
         if (lease != 0)
             overlay.Put(KeyLayout.AttachedKey(lease, key), ReadOnlyMemory<byte>.Empty);
-        overlay.LiveGrowth += ((lease == 0 ? 0 : 1) - (old == 0 ? 0 : 1)) * RecordSize.OfAttachment(key);
+        var growth = ((lease == 0 ? 0 : 1) - (old == 0 ? 0 : 1)) * RecordSize.OfAttachment(key);
+        overlay.LiveGrowth += growth;
+        overlay.KeyGrowth += growth;
     }
 
     /// <summary>Returns the version that a put replaces, if any, and removes the key from the deleted keys.</summary>

@@ -45,7 +45,7 @@ internal sealed class RunningMember : IAsyncDisposable
         Tasks = new BackgroundTaskRunner(time, _logger);
         _spaceWait = spaceWait;
         Actions = new OwnActions(node, audit);
-        Space = new SpaceKeeper(node, Actions, store, () => log.SpareBytes, options.QuotaBackendBytes, time, _logger);
+        Space = new SpaceKeeper(node, Actions, store, () => log.SpareBytes, options, time, _logger);
         Attributes = new AttributePublisher(
             new MemberAttributes
             {

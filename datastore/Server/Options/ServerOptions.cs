@@ -116,6 +116,8 @@ internal sealed record ServerOptions
 
     public AutoCompactionSettings AutoCompaction { get; init; } = AutoCompactionSettings.Off;
 
+    public bool CompactsForQuota { get; init; }
+
     public TimeSpan WatchProgressNotifyInterval { get; init; }
 
     /// <inheritdoc cref="Node.NodeOptions.HoldsClusterVersion"/>

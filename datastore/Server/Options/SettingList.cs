@@ -161,6 +161,10 @@ internal static class SettingList
             + "revisions. 0 disables automatic compaction.",
             (o, v) => o with { AutoCompaction = o.AutoCompaction.WithRetention(v) }),
         new(
+            "quota-compaction", "false",
+            "Compact the oldest history when the store nears its quota or the size of its volume, so that history alone stops no writes.",
+            (o, v) => o with { CompactsForQuota = Flag(v) }),
+        new(
             "watch-progress-notify-interval", "10m",
             "Interval between progress notifications for watchers that request them, such as 5s or 10m.",
             (o, v) => o with

@@ -67,7 +67,8 @@ internal sealed class MemberStatusService(MemberHost host, Readiness readiness, 
         !sent.Identity.Equals(current.Identity) || sent.Term != current.Term || sent.Leader != current.Leader
         || sent.IsLearner != current.IsLearner || sent.ClusterVersion != current.ClusterVersion || !sent.Alarms.Equals(current.Alarms)
         || !sent.Ailments.Equals(current.Ailments) || sent.AreVolumesFull != current.AreVolumesFull
-        || sent.Standby?.Summary != current.Standby?.Summary || sent.IsReady != current.IsReady;
+        || sent.Standby?.Summary != current.Standby?.Summary || sent.IsReady != current.IsReady
+        || sent.QuotaCompactionUnixMinutes != current.QuotaCompactionUnixMinutes;
 
     /// <summary>
     /// Returns the cached status, refreshing it if it is stale. All streams share the cache, because any client can open a large number of
@@ -122,6 +123,8 @@ internal sealed class MemberStatusService(MemberHost host, Readiness readiness, 
         response.MaxClusterVersion = Protocol.ClusterVersion.Latest;
         response.StoreBytes = member.Store.SizeBytes.Total;
         response.QuotaBytes = options.QuotaBackendBytes;
+        response.QuotaUsedBytes = member.Space.QuotaUsedBytes;
+        response.QuotaCompactionUnixMinutes = member.Space.QuotaCompactionUnixMs / TimeSpan.MillisecondsPerMinute;
         foreach (var (id, ailment) in member.Health.GetKnownAilments().OrderBy(static known => known.Key))
         {
             response.Ailments.Add(

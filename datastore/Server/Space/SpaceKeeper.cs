@@ -3,6 +3,7 @@
 using Raft.Consensus;
 using Raft.Protocol.Etcd;
 using Raft.Server.Auditing;
+using Raft.Server.Options;
 using Raft.Storage.Ordered;
 
 namespace Raft.Server.Space;
@@ -22,6 +23,7 @@ internal sealed class SpaceKeeper
     private readonly RocksStore _files;
     private readonly Func<long> _getSpareLogBytes;
     private readonly long _quotaBytes;
+    private readonly QuotaCompaction? _quotaCompaction;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Lock _fitting = new();
@@ -29,6 +31,7 @@ internal sealed class SpaceKeeper
     private StoreFit _fit;
     private Task _rewrite = Task.CompletedTask;
     private Task _alarm = Task.CompletedTask;
+    private Task _compaction = Task.CompletedTask;
     private LogIndex _previousCommit = new(ulong.MaxValue);
     private bool _wasCatchingUp;
     private long _filesCheckedAt;
@@ -37,11 +40,13 @@ internal sealed class SpaceKeeper
     private volatile bool _isFull;
 
     public SpaceKeeper(
-        Node.Node node, OwnActions actions, RocksStore files, Func<long> getSpareLogBytes, long quotaBytes, TimeProvider time,
+        Node.Node node, OwnActions actions, RocksStore files, Func<long> getSpareLogBytes, ServerOptions options, TimeProvider time,
         ILogger logger)
     {
         _actions = actions;
-        (_node, _files, _getSpareLogBytes, _quotaBytes, _time, _logger) = (node, files, getSpareLogBytes, quotaBytes, time, logger);
+        (_node, _files, _getSpareLogBytes, _time, _logger) = (node, files, getSpareLogBytes, time, logger);
+        _quotaBytes = options.QuotaBackendBytes;
+        _quotaCompaction = options.CompactsForQuota ? new(node, actions, time, logger) : null;
         Rewrites = new(files, node.Store, node.WaitForCompactionAsync, Report, time, logger);
     }
 
@@ -49,6 +54,12 @@ internal sealed class SpaceKeeper
 
     /// <summary>Whether this member's volume had only its reserve left at the last measurement. Thread-safe.</summary>
     public bool IsFull => _isFull;
+
+    /// <summary>The size that threatens the quota. With quota compactions, that is only the size of the keys. Thread-safe.</summary>
+    public long QuotaUsedBytes => _quotaCompaction is null ? _files.SizeBytes.Total : _node.Store.Live.KeyBytes ?? 0;
+
+    /// <inheritdoc cref="QuotaCompaction.CompactedUnixMs"/>
+    public long QuotaCompactionUnixMs => _quotaCompaction?.CompactedUnixMs ?? 0;
 
     /// <summary>Adapts the store to the free space, and informs the node. It starts nothing. Thread-safe.</summary>
     public void Report() => Apply(new(default, _quotaBytes, StoreBytes: 0), compactedRevision: 0);
@@ -70,6 +81,7 @@ internal sealed class SpaceKeeper
 
         // Read the alarm before the size. A size from before a defragmentation could raise an alarm that has just been disarmed.
         var (isIdle, wasRaising) = (_rewrite.IsCompleted, !_alarm.IsCompleted);
+        var wasCompacting = !_compaction.IsCompleted;
         var (hasAlarm, hasOwnAlarm, compactedRevision, hasCompactionWork) = ReadStore();
         var checksFiles = isIdle && _time.GetElapsedTime(_filesCheckedAt) >= FileCheckInterval;
         _filesCheckedAt = checksFiles ? _time.GetTimestamp() : _filesCheckedAt;
@@ -89,6 +101,11 @@ internal sealed class SpaceKeeper
         if (plan.Rewrite != RewriteReason.None && isIdle)
         {
             _rewrite = RunAsync("Reclaiming space", () => _actions.DefragmentAsync(RewriteAsync(plan.Rewrite, stop)), stop);
+        }
+
+        if (!wasCompacting && _quotaCompaction?.FindDue(facts) is { } cut)
+        {
+            _compaction = RunAsync("Compacting the oldest history", () => _quotaCompaction.RunAsync(cut), stop);
         }
 
         if (plan.ExceedsQuota && !hasOwnAlarm && !wasRaising && _node.Status.Consensus.Leader != MemberId.None)
@@ -121,8 +138,10 @@ internal sealed class SpaceKeeper
         {
             // A write that is flushed between two measurements must count twice rather than not at all.
             var (unflushed, unmerged) = _files.PendingBytes;
+            var live = _node.Store.Live;
             facts = Rewrites.Describe(known, compactedRevision) with
             {
+                RemovableBytes = _quotaCompaction is null ? 0 : Math.Max(0, live.Bytes - live.KeyBytes ?? 0),
                 UnflushedBytes = unflushed,
                 UnmergedBytes = unmerged,
                 SpareLogBytes = _getSpareLogBytes(),

@@ -70,7 +70,9 @@ internal static class SpacePolicy
         // A replay outruns the removal of the history that it compacts. The leader has enforced the quota on the same writes.
         var isCatchingUp = facts.IsBehind
             || (facts.WasCatchingUp && (facts.HasCompactionWork || (store > facts.QuotaBytes && store - garbage <= facts.QuotaBytes)));
-        var exceedsQuota = !isCatchingUp && store - Math.Min(garbage, facts.QuotaBytes) > facts.QuotaBytes;
+
+        // History that is about to be compacted counts as garbage, so that a burst of writes raises no alarm.
+        var exceedsQuota = !isCatchingUp && store - Math.Min(garbage + facts.RemovableBytes, facts.QuotaBytes) > facts.QuotaBytes;
         var rewrite = facts.IsRewriting ? RewriteReason.None : FindRewrite(facts, room, exceedsQuota);
         return new(report, fit, rewrite, exceedsQuota, isCatchingUp);
     }

@@ -159,9 +159,10 @@ internal sealed class MemberMonitor(ClusterUnderTest cluster, SimulatedMember me
     public void CheckSizeInUse()
     {
         using var view = member.Node!.Store.OpenView();
-        var (reported, scanned) = (member.Node.Store.Live.Bytes, LiveSize.Measure(view, static () => { }));
+        var reported = (member.Node.Store.Live.Bytes, member.Node.Store.Live.KeyBytes);
+        var scanned = LiveSize.Measure(view, static () => { });
         SafetyChecker.Verify(
-            reported is null || reported == scanned, SafetyRule.InternalInvariant,
+            reported.Bytes is null || reported == scanned, SafetyRule.InternalInvariant,
             $"member {member.Id} reports {reported} bytes in use, but a scan finds {scanned}", member.Id);
     }
 

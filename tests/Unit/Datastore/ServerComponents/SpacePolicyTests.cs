@@ -31,6 +31,8 @@ public sealed class SpacePolicyTests
         ["the same, until its history is removed"] = (
             Store(1_500, 1_500) with { WasCatchingUp = true, HasCompactionWork = true }, RewriteReason.None, false),
         ["the same, if nothing is left to remove"] = (Store(1_500, 1_500) with { WasCatchingUp = true }, RewriteReason.None, true),
+        ["history that is about to be compacted"] = (Store(1_500, 1_500, 0) with { RemovableBytes = 600 * MiB }, RewriteReason.None, false),
+        ["the same, with too many keys"] = (Store(1_500, 1_500, 0) with { RemovableBytes = 400 * MiB }, RewriteReason.None, true),
         ["too much data, and garbage"] = (Store(1_300, 1_100), RewriteReason.Garbage, true),
         ["more garbage than data"] = (Store(260, 130), RewriteReason.Garbage, false),
         ["less garbage than data"] = (Store(500, 300), RewriteReason.None, false),
