@@ -9,8 +9,8 @@ using Raft.Protocol.V1;
 namespace Raft.Agent.Following;
 
 /// <summary>
-/// Raises the cluster version of a standby without Kubernetes, as the operator would. Its members leave that to whoever has initialized
-/// them, and the standby needs the latest version to follow a raise of its source's revision.
+/// Raises the cluster version of a standby without Kubernetes, as the operator would. Members that await their identity do not
+/// raise it themselves, and the standby needs the latest version to follow a raise of its source's revision.
 /// </summary>
 /// <param name="peers">The peer ports of all members.</param>
 internal sealed class VersionRaise(MemberAccess peers, StandbyCluster standby)

@@ -68,9 +68,8 @@ internal sealed class AuthCopy(ClusterCalls source, ClusterCalls target, string 
         var (users, ownUsers) = (await ListUsersAsync(source), await ListUsersAsync(target));
         foreach (var user in users.Except(keptUsers))
         {
-            IList<string> granted = (await source.Auth.UserGetAsync(new() { Name = user }, source.Options)).Roles;
-            if (prefix.Length > 0)
-                granted = [.. granted.Where(role => role == AuthState.Root || roles.ContainsKey(role))];
+            var all = (await source.Auth.UserGetAsync(new() { Name = user }, source.Options)).Roles;
+            var granted = all.Where(role => prefix.Length == 0 || role == AuthState.Root || roles.ContainsKey(role)).ToList();
             if (prefix.Length == 0 || granted.Count > 0 || user == AuthState.Root)
                 await CopyUserAsync(user, granted, exists: ownUsers.Contains(user), removes);
         }

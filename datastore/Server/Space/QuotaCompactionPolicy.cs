@@ -7,7 +7,7 @@ namespace Raft.Server.Space;
 /// <param name="BytesMin">A compaction that frees less is not worth the history.</param>
 internal readonly record struct HistoryCut(bool IsUrgent, long Bytes, long BytesMin = 0);
 
-/// <summary>Decides when history must make room for writes, as a pure function. <c>docs/how-to/free-space.md</c> describes it.</summary>
+/// <summary>Decides when history is compacted to free space, as a pure function. <c>docs/how-to/free-space.md</c> describes it.</summary>
 internal static class QuotaCompactionPolicy
 {
     /// <summary>Younger history is recent: watchers and standbys may still need it.</summary>

@@ -2,7 +2,6 @@
 
 using System.CommandLine;
 using k8s.Models;
-using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Access;
