@@ -39,7 +39,7 @@ resources:
 # By default, members are spread across nodes and zones where possible. requireSpread (Nodes or Zones) and rebalance enforce it.
 placement: {}
 
-# How much history to keep, for example {retention: 1h} or {revisions: 10000}. Without compaction, the history fills the quota.
+# How much history to keep: {retention: 1h}, {revisions: 10000} or {keepAll: true}. By default, as much as fits into the quota.
 compaction: {}
 
 # The audit log, for example {level: writes}. The levels are administration, writes and all.

@@ -70,7 +70,7 @@ internal sealed class TaskRunner(ILogger logger)
         {
             case ProbeTask probe:
                 using (var repository = Open(probe.Store))
-                    return new() { Contents = await StoreProbe.RunAsync(repository, probe.Namespace, cancellationToken) };
+                    return new() { Contents = await StoreProbe.RunAsync(repository, probe, cancellationToken) };
 
             case BackupTask backup:
                 using (var repository = Open(backup.Store, TransferLimits))

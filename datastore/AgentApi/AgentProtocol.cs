@@ -43,7 +43,11 @@ public static class AgentProtocol
         // The serializer escapes all characters outside ASCII, so the length equals the size in bytes.
         var json = JsonSerializer.Serialize(result, Options);
         if (json.Length > ResultBytesMax && result.Contents is { Clusters.Count: > 0 } contents)
-            return Encode(result with { Contents = new([.. contents.Clusters.SkipLast(1)], contents.Omitted + 1) });
+        {
+            var shorter = contents with { Clusters = [.. contents.Clusters.SkipLast(1)], Omitted = contents.Omitted + 1 };
+            return Encode(result with { Contents = shorter });
+        }
+
         if (json.Length > ResultBytesMax && result.Rollback is { Keys: [_, ..] keys } preview)
             return Encode(result with { Rollback = preview with { Keys = [.. keys.SkipLast(1)] } });
 

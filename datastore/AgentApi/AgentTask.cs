@@ -35,7 +35,11 @@ public abstract record AgentTask : AgentMessage
 /// Writes, reads and deletes a test object, and checks that the encryption keys of all backups of <paramref name="Namespace"/> are
 /// available. Reports its result within one minute.
 /// </summary>
-public sealed record ProbeTask(StoreSettings Store, string Namespace) : AgentTask;
+public sealed record ProbeTask(StoreSettings Store, string Namespace) : AgentTask
+{
+    /// <summary>The names of the namespace's clusters that are about to form, by their UIDs.</summary>
+    public IReadOnlyDictionary<string, string>? NewClusters { get; init; }
+}
 
 /// <summary>Takes a full backup. If the backup already exists, returns it without contacting the cluster.</summary>
 /// <param name="Members">Client ports of the members. The agent reads from the first one that responds.</param>

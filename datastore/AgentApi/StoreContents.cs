@@ -4,7 +4,11 @@ namespace Raft.AgentApi;
 
 /// <summary>The clusters that have backups in a store.</summary>
 /// <param name="Omitted">The number of further clusters, which do not fit into a result.</param>
-public sealed record StoreContents(IReadOnlyList<StoredCluster> Clusters, int Omitted);
+public sealed record StoreContents(IReadOnlyList<StoredCluster> Clusters, int Omitted)
+{
+    /// <summary>For each of <see cref="ProbeTask.NewClusters"/>, whether any backup has its name, even an omitted one.</summary>
+    public IReadOnlyDictionary<string, bool>? HasBackups { get; init; }
+}
 
 /// <summary>The number of a cluster's backups, and the times of the first and the last one.</summary>
 public sealed record StoredCluster(ClusterLocation Cluster, int Backups, DateTimeOffset First, DateTimeOffset Last)

@@ -37,12 +37,14 @@ public static class ActionKinds
     public const string Salvage = "Salvage";
     public const string RestoreBackup = "RestoreBackup";
     public const string ApproveStart = "ApproveStart";
+    public const string StartEmpty = "StartEmpty";
     public const string StartFromVolumes = "StartFromVolumes";
     public const string DiscardVolumes = "DiscardVolumes";
     public const string FailBack = "FailBack";
     public const string ForcePromotion = "ForcePromotion";
     public const string ConfirmPromotion = "ConfirmPromotion";
     public const string ReleaseSource = "ReleaseSource";
+    public const string CompactHistory = "CompactHistory";
 
     /// <summary>Returns the listed action of a kind, or null. If a member is given, the action must concern it.</summary>
     public static ClusterAction? FindAction(this RaftClusterStatus? status, string kind, string? member = null) =>

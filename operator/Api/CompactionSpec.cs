@@ -5,7 +5,9 @@ using KubeOps.Abstractions.Entities.Attributes;
 namespace Raft.Operator.Api;
 
 /// <summary>How much history the members keep.</summary>
-[ValidationRule("has(self.retention) != has(self.revisions)", message: "set exactly one of retention and revisions")]
+[ValidationRule(
+    "(has(self.retention) ? 1 : 0) + (has(self.revisions) ? 1 : 0) + (has(self.keepAll) && self.keepAll ? 1 : 0) == 1",
+    message: "set exactly one of retention, revisions and keepAll")]
 public sealed class CompactionSpec
 {
     [Description("How long to keep history, for example 7d, 72h or 1h30m.")]
@@ -15,4 +17,7 @@ public sealed class CompactionSpec
     [Description("Number of revisions to keep.")]
     [RangeMinimum(1)]
     public long? Revisions { get; set; }
+
+    [Description("Whether to keep all history until a client compacts it, even if the store then reaches its quota and rejects writes.")]
+    public bool? KeepAll { get; set; }
 }

@@ -61,6 +61,11 @@ public sealed class RecoverySpec
     [RangeMinimum(10)]
     [DefaultValue(300)]
     public int ProposeAfterSeconds { get; set; } = 300;
+
+    [Description(
+        "Whether a new cluster without spec.bootstrap and without retained data always starts empty, even if the store of its schedule "
+        + "has backups under its name. Set it in namespaces that are recreated routinely.")]
+    public bool? StartEmpty { get; set; }
 }
 
 /// <summary>Settings for the client Service.</summary>

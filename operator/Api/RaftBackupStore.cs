@@ -43,6 +43,19 @@ public sealed record RaftBackupStoreStatus : JobOwnerStatus
 
     [Description("Number of further clusters that do not fit into the list.")]
     public int? OmittedClusters { get; set; }
+
+    [Description("RaftClusters that were waiting for a probe before they form, with its answer.")]
+    public IList<NewClusterStatus>? NewClusters { get; set; }
+}
+
+/// <summary>Whether a store has backups under the name of a cluster that has not formed yet.</summary>
+public sealed record NewClusterStatus
+{
+    [Description("UID of the RaftCluster.")]
+    public string Uid { get; set; } = string.Empty;
+
+    [Description("Whether the store has backups of an earlier cluster with its namespace and name.")]
+    public bool HasBackups { get; set; }
 }
 
 /// <summary>The backups of one cluster in a store.</summary>
@@ -68,6 +81,9 @@ public sealed record StoredClusterStatus
 
     [Description("Number of keys in the newest readable backup.")]
     public long? Keys { get; set; }
+
+    [Description("Revision of that backup.")]
+    public long? Revision { get; set; }
 
     [Description("Range for point-in-time recovery.")]
     public RecoverableRangeStatus? Recoverable { get; set; }

@@ -50,7 +50,7 @@ public sealed class RaftClusterSpec
     [Description("Scheduling constraints. By default, pods are spread across nodes and zones.")]
     public PlacementSpec? Placement { get; set; }
 
-    [Description("Automatic compaction. If unset, the history grows until a client compacts it or the store reaches its quota.")]
+    [Description("Automatic compaction. If unset, the oldest history is compacted only when the store nears its quota.")]
     public CompactionSpec? Compaction { get; set; }
 
     [Description("The audit log, in the members' container logs. If unset, there is none. Needs version 0.6.0 or later.")]

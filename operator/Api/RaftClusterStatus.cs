@@ -96,6 +96,9 @@ public sealed class RaftClusterStatus
     [Description("Time at which the operator began to restart members for spec.placement.rebalance. Unset once they are spread.")]
     public DateTime? RebalancedAt { get; set; }
 
+    [Description("Minute in which the members last compacted their oldest history, because the store was nearly full.")]
+    public DateTime? QuotaCompactedAt { get; set; }
+
     [Description("Backups of the cluster. With a RaftBackupSchedule, the cluster also has the conditions BackedUp and Archiving.")]
     [XMapType(XMapType.Atomic)]
     public ClusterBackupStatus? Backup { get; set; }

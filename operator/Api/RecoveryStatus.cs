@@ -18,6 +18,9 @@ public sealed record RecoveryStatus
 
     [Description("Backup from which the cluster is restored if no member has survived.")]
     public RecoveryBackup? Backup { get; init; }
+
+    [Description("Promotions and freezes up to this time do not block the recovery. The fenced PVCs had that record.")]
+    public DateTime? ClearedUntil { get; init; }
 }
 
 /// <summary>The surviving member with the most up-to-date log.</summary>

@@ -36,6 +36,7 @@ internal static class EffectsRegistration
         .AddSingleton<CacheAudit>()
         .AddSingleton<MemberObserver>()
         .AddSingleton<VolumeLossReader>()
+        .AddSingleton<LocalVolumeReader>()
         .AddSingleton<RecoveryObserver>()
         .AddSingleton<SuccessionReader>()
         .AddSingleton<IClusterObserver, ClusterObserver>()

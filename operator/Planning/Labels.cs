@@ -79,6 +79,12 @@ internal static class Labels
     /// </summary>
     public const string ApproveStart = "raft.io/approve-start";
 
+    /// <summary>RaftCluster annotation: set to its UID by a user who does not want the earlier backups with its name.</summary>
+    public const string ApproveEmptyStart = "raft.io/approve-empty-start";
+
+    /// <summary>Pod annotation: keeps Karpenter from choosing the pod's node for removal.</summary>
+    public const string DoNotDisrupt = "karpenter.sh/do-not-disrupt";
+
     /// <summary>PVC annotation: indicates that the persistent volume will be retained when the PVC is deleted.</summary>
     public const string Retained = "raft.io/retained";
 

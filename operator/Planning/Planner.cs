@@ -90,6 +90,7 @@ internal static class Planner
         new("members", Barrier: static view => Dependencies.Blocks(view, Work.Upkeep),
         [
             new("certificates", AuthorityRetentionRule.Decide) { ReadsSecrets = true },
+            new("local volume", LocalVolumeRule.Decide),
             new("volume retention", VolumeRetentionRule.UpdateOwner),
             new("volume metadata", ClaimRule.UpdateMetadata),
             new("quorum", QuorumRule.Decide),

@@ -55,8 +55,8 @@ internal static partial class SpecValidator
             problems.AddRange(ValidateBootstrap(bootstrap));
         if (spec.ServerOptions is { } options)
             problems.AddRange(ValidateOptions(options));
-        if (spec.Compaction is { } compaction && (compaction.Retention is null) == (compaction.Revisions is null))
-            problems.Add("spec.compaction must contain exactly one of retention and revisions");
+        if (spec.Compaction is { } kept && CountSet(kept.Retention, kept.Revisions, kept.KeepAll == true ? true : null) != 1)
+            problems.Add("spec.compaction must contain exactly one of retention, revisions and keepAll");
         if (spec.Compaction is not null && ServerFlags.HasCompactionFlags(spec))
             problems.Add("spec.compaction replaces the auto-compaction flags; remove them from spec.serverOptions.extraFlags");
 
@@ -120,9 +120,9 @@ internal static partial class SpecValidator
             yield return "spec.bootstrap.backup.optional requires storeRef, and restores the latest state; remove name and target";
         if (backup.Target is { } target && CountSet(target.Time, target.Revision, target.LogIndex) != (target.Latest ? 0 : 1))
             yield return "spec.bootstrap.backup.target must contain exactly one of latest, time, revision and logIndex";
-
-        static int CountSet(params object?[] fields) => fields.Count(field => field is not null);
     }
+
+    private static int CountSet(params object?[] fields) => fields.Count(field => field is not null);
 
     private static IEnumerable<string> ValidateOptions(ServerOptionsSpec options)
     {

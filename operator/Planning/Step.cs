@@ -23,7 +23,7 @@ internal abstract record Step(string Reason)
     /// <summary>Whether the step only keeps records in line. The status goes on showing the activity that it interrupts.</summary>
     public bool IsBookkeeping => this is UpdateObject { Target: V1PodDisruptionBudget }
         or UpdateClaimMetadata or RecordHistory or RetainAuthority or AdoptVolumeClaim or StandbyStep.RecordFreeze
-        or StandbyStep.ForgetFreeze or StandbyStep.MarkReplaced;
+        or StandbyStep.ForgetFreeze or StandbyStep.MarkReplaced or ProtectPod;
 
     /// <summary>The reason field of the event that is published after the step.</summary>
     public virtual string EventReason => GetType().Name;
@@ -33,6 +33,7 @@ internal abstract record Step(string Reason)
     {
         UpdateObject update => $"{Reason} {KubernetesJson.Serialize((object)update.Target)}",
         DeletePod pod => $"{nameof(DeletePod)} {pod.Uid}",
+        ProtectPod pod => $"{nameof(ProtectPod)} {pod.Uid}",
         RecordClusterIdentity => nameof(RecordClusterIdentity),
         _ => $"{GetType().Name} {Reason}",
     };
@@ -169,6 +170,9 @@ internal abstract record Step(string Reason)
 
     /// <summary>Changes labels and annotations of a PVC.</summary>
     public sealed record UpdateClaimMetadata(string Reason, string Name, string Uid, GivenMetadata Change) : Step(Reason);
+
+    /// <summary>Sets the annotation <see cref="Labels.DoNotDisrupt"/> of a running pod.</summary>
+    public sealed record ProtectPod(string Reason, string Name, string Uid) : Step(Reason);
 
     /// <summary>Creates the pod of <see cref="VolumeTrialBuilder"/>.</summary>
     public sealed record StartVolumeTrial(string Reason, V1Pod Pod) : Step(Reason);

@@ -26,6 +26,18 @@ internal static class UserCommands
 
     public static string RemoveBootstrap(ClusterNames names) => Patch(names, "\"bootstrap\":null");
 
+    public static string RestoreFrom(ClusterNames names, string store) =>
+        Patch(names, $$$"""
+            "bootstrap":{"backup":{"storeRef":{"name":"{{{store}}}"},"optional":true}}
+            """);
+
+    public static string Compact(ClusterNames names)
+    {
+        var etcdctl = $"kubectl raft ctl -n {names.Namespace} {names.Cluster} --";
+        var revision = $$"""{{etcdctl}} endpoint status -w fields | awk '/"Revision"/ { print $3; exit }'""";
+        return $"{etcdctl} compact --physical --command-timeout=10m \"$({revision})\"";
+    }
+
     public static string DeleteVolumes(ClusterNames names) => Delete(names, "pvc");
 
     public static string DeleteVolumesAndPods(ClusterNames names) => Delete(names, "pvc,pod");

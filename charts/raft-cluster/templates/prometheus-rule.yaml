@@ -100,6 +100,14 @@ spec:
         summary: Cluster {{ $cluster }} and its source or its successor both accept writes.
         description: A standby has been promoted by force, but its former source is running. Their clients see different data.
         runbook_url: {{ $runbooks }}/RaftSecondWriter.md
+    - alert: RaftEarlierBackups
+      expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="EarlierBackups", status="True"}) == 1
+      for: 1m
+      labels: {severity: critical}
+      annotations:
+        summary: Cluster {{ $cluster }} lacks the data of an earlier cluster with its name.
+        description: A store has backups of the earlier cluster. This one has started empty, or waits for your decision.
+        runbook_url: {{ $runbooks }}/RaftEarlierBackups.md
     - alert: RaftStandbyCertificateExpiring
       expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="CertificateExpiring", status="True"}) == 1
       for: 10m
@@ -139,7 +147,10 @@ spec:
         description: A majority of the members has no space left beyond the reserve. The cluster rejects writes that add data.
         runbook_url: {{ $runbooks }}/RaftVolumesFull.md
     - alert: RaftQuotaNearlyReached
-      expr: max by (namespace, cluster) (etcd_mvcc_db_total_size_in_bytes{ {{- $of -}} } / etcd_server_quota_backend_bytes{ {{- $of -}} }) > 0.8
+      expr: |-
+        max by (namespace, cluster) (
+          (raft_server_quota_used_bytes{ {{- $of -}} } or etcd_mvcc_db_total_size_in_bytes{ {{- $of -}} })
+            / etcd_server_quota_backend_bytes{ {{- $of -}} }) > 0.8
       for: 10m
       labels: {severity: warning}
       annotations:

@@ -442,6 +442,10 @@ spec:
                         type: integer
                         format: int64
                         description: Number of keys in the newest readable backup.
+                      revision:
+                        type: integer
+                        format: int64
+                        description: Revision of that backup.
                       recoverable:
                         type: object
                         properties:
@@ -464,6 +468,18 @@ spec:
                   minimum: -2147483648
                   maximum: 2147483647
                   description: Number of further clusters that do not fit into the list.
+                newClusters:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      uid:
+                        type: string
+                        description: UID of the RaftCluster.
+                      hasBackups:
+                        type: boolean
+                        description: Whether the store has backups of an earlier cluster with its namespace and name.
+                  description: RaftClusters that were waiting for a probe before they form, with its answer.
               description: Observed state of the store, with the condition Reachable. The operator writes it.
               default:
                 observedGeneration: -1

@@ -563,10 +563,13 @@ spec:
                       format: int64
                       description: Number of revisions to keep.
                       minimum: 1
+                    keepAll:
+                      type: boolean
+                      description: Whether to keep all history until a client compacts it, even if the store then reaches its quota and rejects writes.
                   x-kubernetes-validations:
-                    - rule: has(self.retention) != has(self.revisions)
-                      message: set exactly one of retention and revisions
-                  description: Automatic compaction. If unset, the history grows until a client compacts it or the store reaches its quota.
+                    - rule: '(has(self.retention) ? 1 : 0) + (has(self.revisions) ? 1 : 0) + (has(self.keepAll) && self.keepAll ? 1 : 0) == 1'
+                      message: set exactly one of retention, revisions and keepAll
+                  description: Automatic compaction. If unset, the oldest history is compacted only when the store nears its quota.
                 audit:
                   type: object
                   properties:
@@ -1117,6 +1120,9 @@ spec:
                       maximum: 2147483647
                       description: Seconds without a quorum after which the operator proposes a recovery, if too many voters are permanently lost. The recovery starts only after a user has approved it.
                       default: 300
+                    startEmpty:
+                      type: boolean
+                      description: Whether a new cluster without spec.bootstrap and without retained data always starts empty, even if the store of its schedule has backups under its name. Set it in namespaces that are recreated routinely.
                   default:
                     lostPodSeconds: 300
                     keepLostVolumes: true
@@ -1500,6 +1506,10 @@ spec:
                           format: int64
                           description: Index at which the restore stops, because later data is unusable. If unset, it replays the entire archived log.
                       description: Backup from which the cluster is restored if no member has survived.
+                    clearedUntil:
+                      type: string
+                      format: date-time
+                      description: Promotions and freezes up to this time do not block the recovery. The fenced PVCs had that record.
                   description: State of the latest recovery from quorum loss. Unset if the operator has never proposed one.
                 fencedVolumes:
                   type: array
@@ -1730,6 +1740,10 @@ spec:
                   type: string
                   format: date-time
                   description: Time at which the operator began to restart members for spec.placement.rebalance. Unset once they are spread.
+                quotaCompactedAt:
+                  type: string
+                  format: date-time
+                  description: Minute in which the members last compacted their oldest history, because the store was nearly full.
                 backup:
                   type: object
                   properties:

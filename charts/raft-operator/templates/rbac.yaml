@@ -45,8 +45,8 @@ If watchNamespaces is set, they are limited to those namespaces.
   verbs: [get, list, watch, create, update, patch, delete]
 - apiGroups: [""]
   resources: [pods]
-  # The operator creates pods only as a dry run, before it restarts a member.
-  verbs: [get, list, watch, create, delete]
+  # The operator creates pods only as a dry run, before it restarts a member. It annotates those with local volumes.
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get, list, watch, patch, delete]

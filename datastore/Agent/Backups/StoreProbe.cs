@@ -9,9 +9,9 @@ namespace Raft.Agent.Backups;
 /// <summary>Detects missing permissions and encryption keys before a backup or a restore needs them, and lists the store.</summary>
 internal static class StoreProbe
 {
-    public static async Task<StoreContents> RunAsync(BackupRepository repository, string @namespace, CancellationToken cancellationToken)
+    public static async Task<StoreContents> RunAsync(BackupRepository repository, ProbeTask task, CancellationToken cancellationToken)
     {
-        var prefix = ObjectNames.GetPrefix(@namespace);
+        var prefix = ObjectNames.GetPrefix(task.Namespace);
         await CheckAccessAsync(repository, $"{prefix}probe_{Guid.NewGuid():N}", cancellationToken);
 
         // Check only the manifests, which use the same key as their data, and each chain's oldest segment, which uses its oldest key.
@@ -31,10 +31,10 @@ internal static class StoreProbe
 
         foreach (var segment in oldestSegments.Values)
             await CheckKeyAsync(ArchiveSegment.ReadAsync(repository, segment, cancellationToken));
-        return await ListAsync(repository, @namespace, cancellationToken);
+        return await ListAsync(repository, task, cancellationToken);
     }
 
-    private static async Task<StoreContents> ListAsync(BackupRepository repository, string @namespace, CancellationToken cancellationToken)
+    private static async Task<StoreContents> ListAsync(BackupRepository repository, ProbeTask task, CancellationToken cancellationToken)
     {
         List<StoredCluster> clusters;
         try
@@ -44,12 +44,16 @@ internal static class StoreProbe
         catch (Exception error) when (error.ToFailure().Reason == AgentFailureReason.AccessDenied)
         {
             // The credentials can be limited to one namespace.
-            clusters = await StoreInventory.ListAsync(repository, ObjectNames.GetPrefix(@namespace), cancellationToken);
+            clusters = await StoreInventory.ListAsync(repository, ObjectNames.GetPrefix(task.Namespace), cancellationToken);
         }
 
-        var ownFirst = clusters.OrderBy(found => found.Cluster.Namespace != @namespace);
+        var ownFirst = clusters.OrderBy(found => found.Cluster.Namespace != task.Namespace);
         var described = await StoreInventory.DescribeAsync(repository, ownFirst, cancellationToken);
-        return new StoreContents(described, clusters.Count - described.Count);
+        var names = clusters.Where(found => found.Cluster.Namespace == task.Namespace).Select(found => found.Cluster.Name).ToHashSet();
+        return new StoreContents(described, clusters.Count - described.Count)
+        {
+            HasBackups = task.NewClusters?.ToDictionary(cluster => cluster.Key, cluster => names.Contains(cluster.Value)),
+        };
     }
 
     private static async Task CheckAccessAsync(BackupRepository repository, string name, CancellationToken cancellationToken)

@@ -4,6 +4,8 @@ using k8s;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Extensions.Caching;
+using Raft.Operator.Planning.Agents;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Effects.Backups;
@@ -13,6 +15,15 @@ internal sealed class BackupCaches(IEnumerable<IInformer> informers)
 {
     public ClusterBackups OfCluster(ObjectKey cluster) =>
         new(List<RaftBackup>(cluster), List<RaftBackupSchedule>(cluster)) { Stores = ListNamespace<RaftBackupStore>(cluster.Namespace) };
+
+    /// <inheritdoc cref="Planning.Backups.Stores.BackupStoreView.NewClusters"/>
+    public IReadOnlyList<RaftCluster> ListNewClusters(ObjectKey store) =>
+    [
+        .. ListNamespace<RaftBackupSchedule>(store.Namespace).Where(schedule => StoreReferences.Of(schedule).Contains(store.Name))
+            .Select(schedule => schedule.Spec.ClusterRef.Name).Distinct()
+            .Select(name => Find<RaftCluster>(store.Namespace, name)).OfType<RaftCluster>()
+            .Where(EarlierBackupsRule.Concerns),
+    ];
 
     public IReadOnlyList<T> ListNamespace<T>(string @namespace)
         where T : IKubernetesObject<V1ObjectMeta> => [.. CacheOf<T>()?.ListNamespace(@namespace) ?? []];

@@ -5,6 +5,7 @@ using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Agents;
 using Raft.Operator.Extensions.Caching;
+using Raft.Operator.Planning.Agents;
 using Raft.Operator.Planning.Backups;
 using Raft.Operator.Planning.Backups.Full;
 using Raft.Operator.Planning.Backups.Jobs;
@@ -23,6 +24,7 @@ internal sealed class BackupObserver(
         new(store, await ObserveJobsAsync(store, store.Status, [], cancellationToken).ConfigureAwait(false))
         {
             Backups = caches.ListNamespace<RaftBackup>(store.Metadata.NamespaceProperty),
+            NewClusters = caches.ListNewClusters(ObjectKey.Of(store)),
         };
 
     public async Task<BackupView> ObserveAsync(RaftBackup backup, CancellationToken cancellationToken) =>

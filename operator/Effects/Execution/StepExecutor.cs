@@ -84,6 +84,7 @@ internal sealed class StepExecutor(
             Step.MoveLeader move => membership.MoveLeaderAsync(cluster, move, cancellationToken),
             Step.DisarmNoSpaceAlarm => membership.DisarmNoSpaceAlarmAsync(cluster, cancellationToken),
             Step.DeletePod pod => deleter.DeletePodAsync(cluster, pod.Name, pod.Uid, pod.Force, cancellationToken),
+            Step.ProtectPod pod => writer.MergeAsync<V1Pod>(pod.Name, @namespace, pod.Uid, DoNotDisrupt(), cancellationToken),
             Step.ResizeVolume resize => writer.MergeAsync<V1PersistentVolumeClaim>(
                 resize.Name, @namespace, resize.Uid, StorageRequest(resize.Size), cancellationToken),
             Step.DisarmCorruptAlarm => membership.DisarmCorruptAlarmAsync(cluster, cancellationToken),
@@ -185,6 +186,9 @@ internal sealed class StepExecutor(
     }
 
     private static JsonObject Replicas(int count) => new() { ["spec"] = new JsonObject { ["replicas"] = count } };
+
+    private static JsonObject DoNotDisrupt() =>
+        new() { ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [Labels.DoNotDisrupt] = "true" } } };
 
     private static JsonObject StorageRequest(ResourceQuantity size) => new()
     {

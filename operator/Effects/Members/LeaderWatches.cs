@@ -94,5 +94,5 @@ internal sealed class LeaderWatches(TimeProvider time) : IDisposable
         previous.Leader != current.Leader || previous.Term != current.Term || !previous.Identity.Equals(current.Identity)
         || !previous.Alarms.Equals(current.Alarms) || !previous.Ailments.Equals(current.Ailments)
         || previous.AreVolumesFull != current.AreVolumesFull || previous.Standby?.Summary != current.Standby?.Summary
-        || previous.IsReady != current.IsReady;
+        || previous.IsReady != current.IsReady || previous.QuotaCompactionUnixMinutes != current.QuotaCompactionUnixMinutes;
 }

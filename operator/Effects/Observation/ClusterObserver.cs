@@ -33,6 +33,7 @@ internal sealed class ClusterObserver(
     WarningReader warnings,
     PodTrial trial,
     VolumeTrialReader volumeTrial,
+    LocalVolumeReader localVolumes,
     CanaryHashes hashes,
     MemberObserver memberObserver,
     RecoveryObserver recoveryObserver,
@@ -74,6 +75,7 @@ internal sealed class ClusterObserver(
         secrets.Forget(cluster);
         warnings.Forget(cluster);
         trial.Forget(cluster);
+        localVolumes.Forget(cluster);
         hashes.Forget(cluster);
         audit.Forget(cluster);
     }
@@ -127,7 +129,9 @@ internal sealed class ClusterObserver(
     {
         var claims = await objects.ListAsync<V1PersistentVolumeClaim>(names, names.Claim, cancellationToken).ConfigureAwait(false);
         var volumes = claims.Select(claim => VolumeView.From(claim, names)).OfType<VolumeView>();
-        return await StorageClassReader.CompleteAsync(kubernetes.ApiClient, cluster, volumes, cancellationToken).ConfigureAwait(false);
+        var completed = await StorageClassReader.CompleteAsync(kubernetes.ApiClient, cluster, volumes, cancellationToken)
+            .ConfigureAwait(false);
+        return await localVolumes.CompleteAsync(cluster, completed, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<ImmutableArray<IKubernetesObject<V1ObjectMeta>>> ReadObjectsAsync(

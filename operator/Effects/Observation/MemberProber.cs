@@ -51,6 +51,8 @@ internal static class MemberProber
             VolumeBytes = ((long)status.VolumeBytes, (long)status.VolumeFreeBytes),
             IsReady = status.HasIsReady ? status.IsReady : null,
             DrainingFor = status.HasDrainingMs ? TimeSpan.FromMilliseconds(status.DrainingMs) : null,
+            QuotaUsedBytes = status.HasQuotaUsedBytes ? status.QuotaUsedBytes : null,
+            QuotaCompactedAt = status.QuotaCompactionUnixMinutes is > 0 and var minutes ? DateTime.UnixEpoch.AddMinutes(minutes) : null,
             AreVolumesFull = status.AreVolumesFull,
             Standby = status.Standby is { } standby ? Convert(standby) : null,
             UnsentSnapshotBytes = status.UnsentSnapshotBytes.ToImmutableDictionary(each => new MemberId(each.Key), each => each.Value),

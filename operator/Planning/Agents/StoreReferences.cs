@@ -2,7 +2,7 @@
 
 using Raft.Operator.Api;
 
-namespace Raft.Operator.Planning.Backups;
+namespace Raft.Operator.Planning.Agents;
 
 /// <summary>Lists the names of all stores that a resource uses, starting with its primary store.</summary>
 internal static class StoreReferences

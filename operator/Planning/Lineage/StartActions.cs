@@ -40,6 +40,22 @@ internal static class StartActions
         };
     }
 
+    public static ClusterAction Restore(ClusterNames names, string store) => new()
+    {
+        Kind = ActionKinds.RestoreBackup,
+        Description = "To restore their latest state",
+        Command = UserCommands.RestoreFrom(names, store),
+    };
+
+    /// <summary>The approval names the resource's UID, so a copy of the manifest cannot approve a later start.</summary>
+    public static ClusterAction StartEmpty(ClusterView view, string consequence) => new()
+    {
+        Kind = ActionKinds.StartEmpty,
+        CanLoseWrites = true,
+        Description = consequence,
+        Command = UserCommands.Approve(view.Desired.Names, Labels.ApproveEmptyStart, view.Desired.Uid),
+    };
+
     public static ClusterAction Discard(ClusterNames names, string consequence) => new()
     {
         Kind = ActionKinds.DiscardVolumes,

@@ -21,6 +21,15 @@ internal enum Obstacle
 
     /// <summary>The volumes rejected writes when last seen. The client Service waits until the members have confirmed that.</summary>
     Unconfirmed,
+
+    /// <summary>A store has backups of an earlier cluster with this name. The pods run, but no empty cluster forms.</summary>
+    EarlierBackups,
+
+    /// <summary>A store has been unable to say whether it has such backups.</summary>
+    StoreUnreadable,
+
+    /// <summary>A store has not answered yet.</summary>
+    StoreUnchecked,
 }
 
 /// <summary>The reason why a cluster must not start, with the actions that a person can take.</summary>
@@ -29,12 +38,9 @@ internal sealed record StartObstacle(Obstacle Kind, string Message, IReadOnlyLis
     public const string Replaced = nameof(Obstacle.Replaced);
     public const string ExistingData = nameof(Obstacle.ExistingData);
     public const string EmptyVolumes = nameof(Obstacle.EmptyVolumes);
+    public const string EarlierBackups = nameof(Obstacle.EarlierBackups);
+    public const string StoreUnreadable = nameof(Obstacle.StoreUnreadable);
 
-    /// <summary>The reason in the status. The two checks are about existing data too.</summary>
-    public string Reason => Kind switch
-    {
-        Obstacle.Replaced => Replaced,
-        Obstacle.EmptyVolumes => EmptyVolumes,
-        _ => ExistingData,
-    };
+    /// <summary>The reason in the status. The two checks of retained volumes are about existing data too.</summary>
+    public string Reason => Kind is Obstacle.Unchecked or Obstacle.Unconfirmed ? ExistingData : Kind.ToString();
 }

@@ -17,7 +17,20 @@ internal static class StartRule
             return replacement;
 
         // A cluster gets its ID only after it has passed the following checks.
-        return view.ClusterId is null ? FindExistingData(view) ?? FindEmptyVolumes(view) ?? FindOpenCheck(view) : null;
+        return view.ClusterId is null
+            ? FindExistingData(view) ?? FindEmptyVolumes(view) ?? FindOpenCheck(view) ?? EarlierBackupsRule.FindObstacle(view)
+            : null;
+    }
+
+    /// <summary>Returns null if a recovery may form a new cluster. The pods keep running, because the quorum may return.</summary>
+    public static StartObstacle? FindRecoveryObstacle(ClusterView view, RecoveryStatus recovery)
+    {
+        // A backup, or a survivor that lags, can be older than a freeze. A standby has never been anything else.
+        var survivor = view.Slots.FirstOrDefault(slot => slot.Name == recovery.Survivor?.Name)?.Identity?.Status;
+        var rejectsWrites = view.Status.Standby.IsStandby() || survivor?.Standby?.Status.RejectsWrites() == true;
+        return !rejectsWrites && Succession.Find(view, view.Observation.Freeze) is { } succession
+            ? DescribeReplacement(view, succession, "No recovery starts, because both could accept writes.")
+            : null;
     }
 
     /// <summary>Whether pods serve that the operator has not started. Velero restores them together with their StatefulSet.</summary>
@@ -36,6 +49,11 @@ internal static class StartRule
         var effect = HasRestoredPods(view)
             ? "Another tool has started the pods of this cluster, so it accepts writes too. To stop them, set spec.hibernated."
             : "No pod starts, because both could accept writes.";
+        return DescribeReplacement(view, succession, effect);
+    }
+
+    private static StartObstacle DescribeReplacement(ClusterView view, Succession succession, string effect)
+    {
         var cause = $"{succession.Describe(view.Desired.Names)} {effect}";
         var approval = StartActions.Approve(view.Desired.Names, succession);
         var approve = $"{approval.Description}, run: {approval.Command}";

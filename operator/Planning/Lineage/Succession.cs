@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using k8s.Models;
+using Raft.Operator.Api;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Lineage;
@@ -16,6 +17,9 @@ internal sealed record Succession(string? Successor, DateTimeOffset At, bool Was
     /// <summary>Whether this cluster has data, which is not known to be the data that the successor has copied.</summary>
     public bool ConcernsOtherData { get; private init; }
 
+    /// <summary>All evidence that an approval of <see cref="At"/> would cover, so that the message can name it.</summary>
+    private IReadOnlyList<Succession> Covered { get; init; } = [];
+
     /// <summary>Returns the evidence that neither this cluster's own promotion nor an approval has superseded, or null.</summary>
     /// <param name="freeze">The record of a freeze, if it counts as evidence.</param>
     public static Succession? Find(ClusterView view, FreezeRecord? freeze)
@@ -26,28 +30,39 @@ internal sealed record Succession(string? Successor, DateTimeOffset At, bool Was
 
         // A promotion says more than a freeze, but an approval must cover both.
         var promotion = open.FindLast(one => one.Successor is not null);
-        return (promotion ?? latest) with { At = latest.At };
+        return (promotion ?? latest) with { At = latest.At, Covered = open };
     }
 
     /// <summary>Whether there is any evidence, even if it has been superseded.</summary>
     public static bool IsRecorded(ClusterView view) => List(view, view.Observation.Freeze).Any();
 
-    public static bool IsSuperseded(ClusterView view, DateTimeOffset evidence) =>
-        evidence <= (view.Standby?.Source?.PromotedAt ?? RetainedVolumes.FindSource(view)?.PromotedAt) || evidence <= FindApproval(view);
+    public static bool IsSuperseded(ClusterView view, DateTimeOffset evidence) => evidence <= FindClearance(view);
+
+    /// <summary>Returns the time of this cluster's own promotion, or of a later approval.</summary>
+    public static DateTimeOffset? FindClearance(ClusterView view) =>
+        new[] { view.Standby?.Source?.PromotedAt ?? RetainedVolumes.FindSource(view)?.PromotedAt, FindApproval(view) }.Max();
 
     /// <summary>Returns the latest approval on the RaftCluster or its PVCs. A time in the future approves nothing.</summary>
+    /// <remarks>A recovery deletes the PVCs, so it carries their clearance to the new ones as an approval.</remarks>
     public static DateTimeOffset? FindApproval(ClusterView view) => view.Observation.Volumes.Select(volume => volume.ApprovedAt)
         .Append(SourceRecord.ParseTime(view.Desired.Cluster.GetAnnotation(Labels.ApproveStart)))
+        .Append(view.Status.Recovery is { State: RecoveryStates.Fencing or RecoveryStates.Reforming } running
+            ? PodView.Utc(running.ClearedUntil)
+            : null)
         .Where(time => time <= view.Now)
         .Max();
 
-    public string Describe(ClusterNames names) => Successor is { } name
+    public string Describe(ClusterNames names) => string.Join(' ', Covered.Prepend(this).Select(one => one.Name(names)).Distinct());
+
+    private string Name(ClusterNames names) => Successor is { } name
         ? $"RaftCluster {name} has been promoted in place of this cluster."
         : $"A cluster with this name was frozen for the promotion of its standby, as Secret {names.FreezeRecord} records.";
 
     private static IEnumerable<Succession> List(ClusterView view, FreezeRecord? freeze)
     {
-        var ownIds = view.Observation.Volumes.Select(volume => volume.ClusterId).Append(view.ClusterId).OfType<ClusterId>();
+        var formerIds = (view.Status.FormerClusterIds ?? []).Select(ClusterId.Parse);
+        var ownIds = view.Observation.Volumes.Select(volume => volume.ClusterId).Append(view.ClusterId).Concat(formerIds)
+            .OfType<ClusterId>();
         foreach (var neighbor in view.Observation.Neighbors)
         {
             foreach (var source in neighbor.ListReplaced())

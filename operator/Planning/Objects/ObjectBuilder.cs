@@ -88,7 +88,7 @@ internal static class ObjectBuilder
         Spec = new V1PodDisruptionBudgetSpec
         {
             MaxUnavailable = maxUnavailable,
-            // A pod that is not ready does not count towards the quorum, so it must not block a node drain.
+            // A cluster that is small or new has no quorum to protect, so a pod that is not ready must not block a drain.
             UnhealthyPodEvictionPolicy = features.UnhealthyPodEvictionPolicy ? "AlwaysAllow" : null,
             Selector = new V1LabelSelector { MatchLabels = Labels.Selector(ClusterNames.Of(cluster)) },
         },

@@ -24,6 +24,9 @@ internal static class PodTemplateBuilder
     /// </summary>
     private const string DelayVariable = "RAFT_SHUTDOWN_DELAY";
 
+    /// <summary>A variable too, because released members ignore an unknown one.</summary>
+    private const string CompactionVariable = "RAFT_QUOTA_COMPACTION";
+
     private const int HashedStartupPeriod = 2;
 
     /// <summary>Builds the template and adds its hash as an annotation.</summary>
@@ -50,7 +53,7 @@ internal static class PodTemplateBuilder
         template = WithReadyPath(template, $"{ReadyPath}?voter");
         template = WithServer(template, server => server with
         {
-            Env = AddDelay(server.Env),
+            Env = AddDelay(AddQuotaCompaction(server)),
             StartupProbe = StartupProbe(periodSeconds: 1),
         });
         return PodPlacement.WithPreference(template, cluster);
@@ -71,10 +74,10 @@ internal static class PodTemplateBuilder
         if (TemplateHash.Of(existing) != TemplateHash.Of(template)
             || FindServer(existing) is not { StartupProbe.PeriodSeconds: HashedStartupPeriod, Env: { } earlier })
             return template;
-        var isDelayGiven = earlier.Any(variable => variable.Name == DelayVariable);
+        var added = new[] { DelayVariable, CompactionVariable }.Except(earlier.Select(variable => variable.Name));
         return WithServer(template, server => server with
         {
-            Env = [.. server.Env.Where(variable => isDelayGiven || variable.Name != DelayVariable)],
+            Env = [.. server.Env.Where(variable => !added.Contains(variable.Name))],
             StartupProbe = StartupProbe(HashedStartupPeriod),
         });
     }
@@ -130,6 +133,14 @@ internal static class PodTemplateBuilder
         variables.Any(variable => variable?.Name is DelayVariable or "ETCD_SHUTDOWN_DELAY")
             ? variables
             : [new V1EnvVar { Name = DelayVariable, Value = "3s" }, .. variables];
+
+    /// <summary>Any setting of the user for compactions replaces this default.</summary>
+    private static IList<V1EnvVar> AddQuotaCompaction(V1Container server)
+    {
+        var isChosen = server.Args.Any(flag => flag.StartsWith("--auto-compaction-", StringComparison.Ordinal))
+            || server.Env.Any(variable => variable?.Name?.Contains("_COMPACTION", StringComparison.Ordinal) == true);
+        return isChosen ? server.Env : [new V1EnvVar { Name = CompactionVariable, Value = "true" }, .. server.Env];
+    }
 
     private static V1PodTemplateSpec WithServer(V1PodTemplateSpec template, Func<V1Container, V1Container> change)
     {

@@ -74,6 +74,7 @@ internal static class ServerFlags
             yield return $"--auto-compaction-mode={(compaction.Revisions is null ? "periodic" : "revision")}";
             yield return compaction switch
             {
+                { KeepAll: true } => "--auto-compaction-retention=0",
                 { Revisions: { } revisions } => Flag("auto-compaction-retention", revisions),
                 { Retention: [.. var days, 'd'] } => $"--auto-compaction-retention={24 * int.Parse(days, CultureInfo.InvariantCulture)}h",
                 _ => $"--auto-compaction-retention={compaction.Retention}",

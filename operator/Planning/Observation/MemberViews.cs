@@ -73,6 +73,12 @@ internal sealed record MemberReport(
     /// <summary>The size and the free space of the member's file system in bytes, or zeros if they are unknown.</summary>
     public (long Total, long Free) VolumeBytes { get; init; }
 
+    /// <summary>The store's size, or that of its keys if the member compacts for its quota. Null before release 0.9.0.</summary>
+    public long? QuotaUsedBytes { get; init; }
+
+    /// <summary>The time of the member's last quota compaction since its start.</summary>
+    public DateTime? QuotaCompactedAt { get; init; }
+
     /// <summary>Whether the cluster rejects puts, because the volumes of a majority are full.</summary>
     public bool AreVolumesFull { get; init; }
 

@@ -89,7 +89,7 @@ internal static class PodTrouble
     public static string Shorten(string? detail) =>
         string.IsNullOrWhiteSpace(detail) ? "no details" : detail.Length > DetailLengthMax ? $"{detail[..DetailLengthMax]}..." : detail;
 
-    private static bool IsPullError(string? reason) =>
+    public static bool IsPullError(string? reason) =>
         reason is "ErrImagePull" or "ImagePullBackOff" or "ErrImageNeverPull" or "InvalidImageName";
 
     private static bool HasFullVolume(V1ContainerStateTerminated exit) =>

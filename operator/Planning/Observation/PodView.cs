@@ -68,6 +68,9 @@ internal sealed record PodView
     /// <inheritdoc cref="Labels.Replace"/>
     public bool ReplacementRequested { get; init; }
 
+    /// <summary>Whether the pod has the annotation <see cref="Labels.DoNotDisrupt"/>, with any value.</summary>
+    public bool HasDisruptionChoice { get; init; }
+
     /// <summary>UID of the RaftCluster for which the pod was created.</summary>
     public string? ClusterUid { get; init; }
 
@@ -109,6 +112,7 @@ internal sealed record PodView
             ExitCode = (container?.State?.Terminated ?? container?.LastState?.Terminated)?.ExitCode,
             Restarts = container?.RestartCount ?? 0,
             ReplacementRequested = pod.GetAnnotation(Labels.Replace) == "true",
+            HasDisruptionChoice = pod.GetAnnotation(Labels.DoNotDisrupt) is not null,
             ClusterUid = pod.GetLabel(Labels.ClusterUid),
             IsRestoringFiles = pod.Spec?.InitContainers?.Any(init => IsFileRestore(init) && !HasCompleted(pod, init)) == true,
         };

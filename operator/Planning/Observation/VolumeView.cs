@@ -77,6 +77,9 @@ internal sealed record VolumeView
     /// </summary>
     public string? Loss { get; init; }
 
+    /// <summary>Whether the persistent volume is known to exist on only one node.</summary>
+    public bool IsLocal { get; init; }
+
     /// <summary>Whether the storage class supports volume expansion; null if unknown.</summary>
     public bool? Expandable { get; init; }
 

@@ -2,6 +2,7 @@
 
 using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Rules;
 
@@ -73,12 +74,16 @@ internal static class QuorumRecoveryRule
         if (current != recovery with { State = RecoveryStates.Proposed })
             return Publish(current);
         if (recovery.State == RecoveryStates.Proposed)
-            return isApproved ? Enter(recovery, RecoveryStates.Approved, $"a user has approved {recovery.Proposal}") : null;
+        {
+            return isApproved && StartRule.FindRecoveryObstacle(view, recovery) is null
+                ? Enter(recovery, RecoveryStates.Approved, $"a user has approved {recovery.Proposal}")
+                : null;
+        }
 
         var identity = view.Observation.FreshIdentity;
+        var fencing = recovery with { State = RecoveryStates.Fencing, ClearedUntil = Succession.FindClearance(view)?.UtcDateTime };
         return isApproved
-            ? new($"changing the cluster ID from {view.ClusterId} to {identity.ClusterId}",
-                recovery with { State = RecoveryStates.Fencing }, identity)
+            ? new($"changing the cluster ID from {view.ClusterId} to {identity.ClusterId}", fencing, identity)
             : Publish(current);
     }
 
@@ -114,7 +119,14 @@ internal static class QuorumRecoveryRule
 
     /// <summary>Returns null if the new cluster may be formed. A former member that reappears in the meantime is fenced again.</summary>
     private static Step? Fence(ClusterView view, RecoveryStatus recovery) => FencingRule.Decide(view, recovery.Survivor?.Name)
-        ?? (recovery.State == RecoveryStates.Fencing ? Enter(recovery, RecoveryStates.Reforming, "the former members are fenced") : null);
+        ?? (recovery.State == RecoveryStates.Fencing ? Enter(recovery, RecoveryStates.Reforming, "the former members are fenced") : null)
+        ?? (Step?)AwaitStartRule(view, recovery);
+
+    /// <summary>A standby can be promoted while the recovery is running. A cluster that has formed is not stopped.</summary>
+    private static Step.Wait? AwaitStartRule(ClusterView view, RecoveryStatus recovery) =>
+        view.Slots.All(slot => slot.Identity?.ClusterId != view.ClusterId) && StartRule.FindRecoveryObstacle(view, recovery) is { } obstacle
+            ? new(obstacle.Message, RequeueIntervals.Medium)
+            : null;
 
     private static Step Force(ClusterView view, MemberSlot slot) => slot is { Pod.Ip: { } address, Volume: { } volume }
         ? new RecoveryStep.ForceNewCluster($"forming cluster {view.ClusterId} from {slot.Name}", address, volume.Name, volume.Uid)

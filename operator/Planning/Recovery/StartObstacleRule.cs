@@ -22,7 +22,8 @@ internal static class StartObstacleRule
     public static Step? BeforeFormation(ClusterView view) => StartRule.FindObstacle(view) switch
     {
         { Kind: Obstacle.EmptyVolumes } obstacle => WaitFor(obstacle),
-        { Kind: Obstacle.Unconfirmed } obstacle =>
+        { Kind: Obstacle.EarlierBackups or Obstacle.StoreUnreadable } obstacle => WaitFor(obstacle),
+        { Kind: Obstacle.Unconfirmed or Obstacle.StoreUnchecked } obstacle =>
             BootstrapRule.Scale(view) ?? (Step)new Step.Wait(obstacle.Message, RequeueIntervals.Short),
         _ => null,
     };

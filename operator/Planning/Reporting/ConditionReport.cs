@@ -46,7 +46,7 @@ internal static class ConditionReport
             .. Optional(ConditionTypes.RecoveryProposed, RecoveryReport.Create(view, quorumLost.Status == true)),
             .. BootstrapReport.CreateConditions(view, specProblems.Count == 0),
             .. Optional(ConditionTypes.Following, StandbyReport.CreateCondition(view)),
-            (ConditionTypes.NoSpace, NoSpace(view)),
+            (ConditionTypes.NoSpace, StoreSizeReport.NoSpace(view)),
             (ConditionTypes.SpecValid, specProblems.Count == 0
                 ? new Finding(true, "Valid", "the spec is valid")
                 : new Finding(false, "Invalid", string.Join("; ", specProblems))),
@@ -192,19 +192,6 @@ internal static class ConditionReport
         return view.Now - QuorumMissingSince(view) >= QuorumGrace || QuorumAssessment.IsDue(view.Desired.Cluster, view.Now)
             ? new Finding(true, "TooFewVoters", $"{quorumProblem}{HibernationReport.ListLostClaims(view)}; {ListSurvivors(view)}")
             : new Finding(false, "Interrupted", $"{quorumProblem}; the outage has lasted less than {QuorumGrace.TotalSeconds} s");
-    }
-
-    private static Finding NoSpace(ClusterView view)
-    {
-        if (view.Leader is null)
-            return new Finding(null, "NoLeader", "there is no leader");
-        if (view.AreVolumesFull)
-            return new Finding(true, "VolumesFull", "increase spec.storage.size, or delete keys and compact the history; puts then resume");
-        return view.HasNoSpaceAlarm
-            ? new Finding(
-                true, "QuotaExceeded",
-                "delete keys and compact the history, or increase spec.serverOptions.quotaBackendBytes; the operator then clears the alarm")
-            : new Finding(false, "WithinQuota", "the store is within its quota");
     }
 
     private static Finding ObjectsOwned(ClusterView view)

@@ -37,6 +37,14 @@ internal static class EventReport
     {
         if (after.Bootstrap?.Mirror?.SplitRevisions > (before?.Bootstrap?.Mirror?.SplitRevisions ?? 0))
             yield return new ClusterEvent(true, "TransactionSplit", "the mirror applied a large revision of etcd in several transactions");
+        if (after.QuotaCompactedAt > (before?.QuotaCompactedAt ?? DateTime.MinValue))
+        {
+            yield return new ClusterEvent(
+                true, "HistoryCompacted",
+                "the store was nearly full, so its oldest history was compacted. A standby that lags behind it must be created again. "
+                + "To choose how much history to keep, set spec.compaction");
+        }
+
 
         foreach (var condition in after.Conditions ?? [])
         {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Reporting;
@@ -32,7 +33,7 @@ internal static class MemberActions
 
     public static IEnumerable<ClusterAction> ListReplacements(ClusterView view, IEnumerable<MemberSlot> unhealthy) =>
         from slot in unhealthy
-        where DamagedMemberRule.AcceptsRequest(view, slot)
+        where DamagedMemberRule.AcceptsRequest(view, slot) && !IsImageAtFault(view, slot)
         let outage = LostPodRule.DescribeWait(view, slot)
         select new ClusterAction
         {
@@ -47,6 +48,10 @@ internal static class MemberActions
         string.Join("; ", repairs.Select(repair => $"{repair.Member}: {repair.Description}")) is { Length: > 0 } list
             ? $"{OthersPreface}{list}."
             : "";
+
+    /// <summary>A replacement would discard intact data, and then fail in the same way.</summary>
+    private static bool IsImageAtFault(ClusterView view, MemberSlot slot) =>
+        PodTrouble.IsPullError(slot.Pod?.Problem) || (slot.Pod?.HasFailingImage == true && UpgradeRule.IsCanary(view, slot));
 
     /// <summary>A member that is about to be scaled in still counts for the quorum.</summary>
     private static bool MayBeMember(ClusterView view, MemberSlot slot) =>

@@ -30,7 +30,8 @@ internal static class ReadinessReport
         // This comes first, because Secrets that lock the operator out look like a lost quorum.
         if ((view.Secrets.Refusal ?? view.Secrets.Mismatch) is { } distrust)
             return ReadyState.Stalled(new(false, "SecretsNotTrusted", distrust));
-        if (StartReport.Explain(view) is { Reason: StartObstacle.Replaced or StartObstacle.EmptyVolumes } block)
+        if (StartReport.Explain(view) is { } block && block.Reason
+            is StartObstacle.Replaced or StartObstacle.EmptyVolumes or StartObstacle.EarlierBackups or StartObstacle.StoreUnreadable)
             return ReadyState.Stalled(block);
         foreach (var (type, status, seconds) in Stalls.Where(stall => !view.IsParked || stall.Type == ConditionTypes.SpecValid))
         {

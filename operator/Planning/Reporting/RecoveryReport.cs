@@ -2,6 +2,7 @@
 
 using System.Globalization;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Recovery;
 
 namespace Raft.Operator.Planning.Reporting;
@@ -12,6 +13,9 @@ internal static class RecoveryReport
     /// <summary>Returns null if the condition does not apply to the cluster.</summary>
     public static Finding? Create(ClusterView view, bool quorumLost) => view.Status.Recovery switch
     {
+        { State: RecoveryStates.Proposed or RecoveryStates.Reforming } recovery
+            when StartRule.FindRecoveryObstacle(view, recovery) is { } obstacle =>
+            new(false, obstacle.Reason, obstacle.Message) { Actions = obstacle.Actions },
         { State: RecoveryStates.Proposed } recovery => Propose(view, recovery),
         { State: RecoveryStates.Approved or RecoveryStates.Fencing or RecoveryStates.Reforming } recovery =>
             new(false, "Approved", $"recovery {recovery.Proposal} is in progress"),

@@ -43,6 +43,7 @@ internal static class Remedies
         new(QuorumLost, true, null, "RaftQuorumLost", "bring the members back; if they are gone for good, use `kubectl raft recover`"),
         new(RecoveryProposed, true, null, "RaftQuorumLost", "review and approve it with `kubectl raft recover`"),
         new(RecoveryProposed, false, "NoBackup", "RaftQuorumLost", FollowMessage),
+        new(RecoveryProposed, false, StartObstacle.Replaced, "RaftSecondWriter", FollowMessage),
         new(RepairBlocked, true, EmergencyReport.DataDiffers, "RaftDataCorrupt", FollowMessage),
         new(RepairBlocked, true, null, "RaftRepairBlocked", FollowMessage),
 
@@ -61,7 +62,7 @@ internal static class Remedies
 
         new(NoSpace, true, "VolumesFull", "RaftVolumesFull", "increase spec.storage.size, or delete keys and compact the history"),
         new(NoSpace, true, null, "RaftNoSpace", "compact the history, delete keys, or raise spec.serverOptions.quotaBackendBytes"),
-        new(NearQuota, true, null, null, "set spec.compaction, delete keys, or raise spec.serverOptions.quotaBackendBytes"),
+        new(NearQuota, true, null, null, FollowMessage),
         new(VolumeAtRisk, true, null, null, "increase spec.storage.size; the operator then expands the volumes"),
         new(VolumeDeleting, true, null, "RaftVolumeDeleting", FollowMessage),
         new(StorageResized, false, null, null, "check that the storage class can expand volumes, or move to another class"),
@@ -74,6 +75,7 @@ internal static class Remedies
         new(Stalled, true, "VolumesLost", null, FollowMessage),
         new(Stalled, true, VolumeReport.TooSmall, null, FollowMessage),
         new(Stalled, true, StartObstacle.EmptyVolumes, null, FollowMessage),
+        new(Stalled, true, StartObstacle.StoreUnreadable, null, FollowMessage),
 
         new(OpenAccess, true, null, null, FollowMessage),
         new(FieldIgnored, true, null, null, FollowMessage),
@@ -83,7 +85,7 @@ internal static class Remedies
         new(QuorumAtRisk, true, null, "RaftQuorumAtRisk", "add a node if none is free, and follow the message"),
         new(StepFailing, true, null, null, "remove the cause; the operator then repeats the step"),
         new(Hibernated, null, HibernationReport.Pending, null, "spec.hibernated has no effect until then"),
-        new(EarlierBackups, true, null, null, "if you need that data, create a RaftCluster with spec.bootstrap.backup"),
+        new(EarlierBackups, true, null, "RaftEarlierBackups", FollowMessage),
         new(BackupConditionTypes.BackedUp, false, null, null, "find the cause with `kubectl raft backups`, then use `kubectl raft backup`"),
         new(BackupConditionTypes.Archiving, false, null, null, "find the cause with `kubectl describe raftbackupschedules`"),
     ];
@@ -95,7 +97,7 @@ internal static class Remedies
         var isUpgradeBlocked = Finding.Read(conditions, UpgradeBlocked)?.Status == true;
         var isRepairBlocked = Finding.Read(conditions, RepairBlocked)?.Status == true;
         var isStartBlocked = conditions.Any(one => one is { Status: "True", Reason: StartObstacle.ExistingData, Type: BootstrapFailed }
-            or { Status: "True", Reason: StartObstacle.EmptyVolumes });
+            or { Status: "True", Reason: StartObstacle.EmptyVolumes or StartObstacle.EarlierBackups or StartObstacle.StoreUnreadable });
 
         // A blocked start, repair or upgrade explains the unhealthy members. The usual advice for those would do harm.
         foreach (var condition in conditions.OrderBy(one => one.Type is not (RepairBlocked or UpgradeBlocked)))

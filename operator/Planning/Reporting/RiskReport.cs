@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using k8s.Models;
-using Raft.AgentApi;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Lineage;
-using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Rules;
 
@@ -13,11 +10,6 @@ namespace Raft.Operator.Planning.Reporting;
 /// <summary>Computes the conditions that warn about a cluster that otherwise looks healthy.</summary>
 internal static class RiskReport
 {
-    private const int QuotaPercent = 70;
-
-    /// <summary>How long a cluster counts as new.</summary>
-    private static readonly TimeSpan NewClusterAge = TimeSpan.FromDays(7);
-
     public static IEnumerable<(string Type, Finding Finding)> Create(ClusterView view, Step step)
     {
         yield return (ConditionTypes.QuorumAtRisk, Placement(view));
@@ -28,11 +20,11 @@ internal static class RiskReport
             (ConditionTypes.SecondWriter, StartReport.CreateWarning(view)),
             (ConditionTypes.CertificateExpiring, StandbyReport.WarnOfExpiry(view)),
             (ConditionTypes.StepFailing, StuckSteps(view.Deferred.Remaining(step))),
-            (ConditionTypes.NearQuota, Quota(view)),
+            (ConditionTypes.NearQuota, StoreSizeReport.NearQuota(view)),
             (ConditionTypes.VolumeAtRisk, Volumes(view)),
             (ConditionTypes.OpenAccess, OpenAccess(view.Desired.Cluster.Spec)),
             (ConditionTypes.PeerPortExposed, PeerPort(view)),
-            (ConditionTypes.EarlierBackups, EarlierBackups(view)),
+            (ConditionTypes.EarlierBackups, EarlierBackupsReport.Create(view)),
             (ConditionTypes.FieldIgnored, IgnoredSource(view)),
         ];
         foreach (var (type, problem) in warnings)
@@ -57,10 +49,13 @@ internal static class RiskReport
                 : new Finding(false, "Spread", "no node, and none of several zones, holds a majority");
         }
 
+        var remedy = crowded.IsZone && !PlacementRule.HasSeveralZones(view)
+            ? "spec.placement.requireSpread asks for zones, but all eligible nodes are in this one, so add nodes in two other zones"
+            : "set spec.placement.rebalance or spec.placement.requireSpread";
         return new Finding(
             true, crowded.IsZone ? "MajorityInOneZone" : "MajorityOnOneNode",
             $"the loss of {crowded} would cost the quorum, because it runs {string.Join(", ", crowded.Slots.Select(slot => slot.Name))}; "
-            + "set spec.placement.rebalance or spec.placement.requireSpread. If a volume ties its member there, as a local one does, run "
+            + $"{remedy}. If a volume ties its member there, as a local one does, run "
             + $"`kubectl raft replace {(crowded.Slots.LastOrDefault(slot => !slot.IsLeader) ?? crowded.Slots[0]).Name}`; see the "
             + "RaftQuorumAtRisk runbook");
     }
@@ -100,17 +95,6 @@ internal static class RiskReport
         : Finding.Read(view.Status.Conditions, ConditionTypes.PeerPortExposed) is { Status: true } earlier && !view.IsRolledOut ? earlier
         : null;
 
-    private static Finding? Quota(ClusterView view)
-    {
-        if (!view.Slots.Any(slot =>
-            slot.Identity?.Status is { QuotaBytes: > 0 } use && use.StoreBytes > use.QuotaBytes / 100 * QuotaPercent))
-            return null;
-        var usage = $"the store uses more than {QuotaPercent} % of its quota";
-        return view.Desired.Cluster.Spec is var spec && (spec.Compaction is not null || ServerFlags.HasCompactionFlags(spec))
-            ? new Finding(true, "StoreLarge", $"{usage}; keep less history, delete keys, or raise spec.serverOptions.quotaBackendBytes")
-            : new Finding(true, "HistoryNotCompacted", $"{usage}, and keeps all history unless a client compacts it; set spec.compaction");
-    }
-
     private static Finding? Volumes(ClusterView view)
     {
         // A large file system that others have filled is safe while the rest of the quota fits.
@@ -134,33 +118,6 @@ internal static class RiskReport
                 true, "QuotaTooLarge",
                 $"the quota of {small.QuotaBytes >> 20} MiB does not fit on a volume of {small.VolumeBytes.Total >> 20} MiB; increase "
                 + "spec.storage.size, or lower spec.serverOptions.quotaBackendBytes")
-            : null;
-    }
-
-    private static Finding? EarlierBackups(ClusterView view)
-    {
-        var (cluster, backups) = (view.Desired.Cluster, view.Observation.Backups);
-        var startedEmpty = view is { Bootstrapped: true, Status: { Bootstrap: null or { StartedEmpty: true }, Mirroring: null } };
-        if (!startedEmpty || view.Now.UtcDateTime - cluster.CreationTimestamp() > NewClusterAge)
-            return null;
-
-        var listed =
-            from store in backups.Stores
-            from stored in store.Status.Clusters ?? []
-            where (stored.Namespace, stored.Name) == (cluster.Namespace(), cluster.Name())
-            select (Store: store.Name(), Id: stored.ClusterId);
-        var recorded =
-            from backup in backups.Backups
-            let location = BackupLocation.TryParse(backup.Status.Path)
-            where backup.IsUsable() && location is not null
-            select (Store: backup.Spec.StoreRef.Name, Id: location.Cluster.ClusterId);
-        var earlier = listed.Concat(recorded)
-            .Where(found => found.Id != view.Status.ClusterId && view.Status.FormerClusterIds?.Contains(found.Id) != true).Order().ToList();
-        return earlier is [var first, ..]
-            ? new Finding(
-                true, "NotRestored",
-                $"this cluster was not restored, but RaftBackupStore {first.Store} has backups of an earlier cluster with this name (ID "
-                + $"{first.Id}); to get its data, create a RaftCluster with spec.bootstrap.backup")
             : null;
     }
 }

@@ -54,6 +54,7 @@ internal static class StatusReport
             Secrets = isReadable ? view.Secrets.Record : view.Status.Secrets,
             Withdrawal = view.Growth.Withdrawal,
             RebalancedAt = PlacementRule.FindRoundStart(view, restartsMember: rule.MovesMembers),
+            QuotaCompactedAt = StoreSizeReport.FindLastCompaction(view),
             Backup = backups is null ? null : backups.Status with { Former = BackupSummary.FindFormerRanges(view) },
             Actions = ListActions(view, findings) is [_, ..] actions ? actions : null,
             Conditions = conditions,

@@ -27,7 +27,7 @@ internal static class BootstrapRule
             return new Step.DeletePod($"{pod.Name} is on the lost node {pod.Node} and contains no data", pod.Name, pod.Uid, Force: true);
         // Do not bootstrap while any volume might hold data from an existing cluster.
         if (view.Slots.FirstOrDefault(slot => !slot.IsUninitialized(uid)) is { } unknown)
-            return WaitForVolume(unknown);
+            return WaitForVolume(view, unknown);
         return InitializeFirstMember(view);
     }
 
@@ -95,9 +95,11 @@ internal static class BootstrapRule
             : new Step.Wait($"{first.Name} has no PVC yet", RequeueIntervals.Short);
     }
 
-    private static Step.Wait WaitForVolume(MemberSlot unknown) => unknown switch
+    private static Step.Wait WaitForVolume(ClusterView view, MemberSlot unknown) => unknown switch
     {
         { Volume.Terminating: true } => new($"the PVC of {unknown.Name} is being deleted", RequeueIntervals.Short),
+        { Pod: null } when unknown.Ordinal < view.StatefulSetReplicas =>
+            new($"{unknown.Name} has no pod: {unknown.Warning ?? "Kubernetes has not created it yet"}", RequeueIntervals.Short),
         { Pod: null } => new(
             $"PVC {unknown.Volume!.Name} may contain the only copy of an earlier cluster's data: set spec.replicas to "
             + $"{unknown.Ordinal + 1} to use it, or delete it if you are sure that you do not need it",

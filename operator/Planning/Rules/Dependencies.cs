@@ -47,9 +47,10 @@ internal static class Dependencies
     public static bool IsRecovering(ClusterView view) =>
         view.Status.Recovery?.State is RecoveryStates.Approved or RecoveryStates.Fencing or RecoveryStates.Reforming;
 
-    /// <summary>An update that the API server accepts but modifies is as complete as it can be.</summary>
+    /// <summary>An update that the API server modifies is as complete as it can be. A policy may forbid annotating pods.</summary>
     public static bool HasUnfinishedSteps(ClusterView view) =>
-        view.Deferred.All.Any(deferred => deferred is not { Step: Step.UpdateObject, Error: null }) || !CanReplacePods(view);
+        view.Deferred.All.Any(deferred => deferred is not ({ Step: Step.UpdateObject, Error: null } or { Step: Step.ProtectPod }))
+        || !CanReplacePods(view);
 
     /// <summary>Returns the work that must wait while a step is deferred. A step that is not listed here blocks everything.</summary>
     private static Work BlockedBy(Step step) => step switch
@@ -70,7 +71,7 @@ internal static class Dependencies
         // No rule depends on these steps.
         Step.RetainAuthority or Step.DeleteDisruptionBudget or Step.DisarmCorruptAlarm or Step.DisarmNoSpaceAlarm or Step.ResizeVolume
             or Step.AdoptVolumeClaim or Step.UpdateClaimMetadata or Step.RecordHistory or Step.DrainMember or Step.StartVolumeTrial
-            or Step.EndVolumeTrial or Step.ClearMoveApproval or StandbyStep => Work.None,
+            or Step.EndVolumeTrial or Step.ClearMoveApproval or Step.ProtectPod or StandbyStep => Work.None,
         _ => Work.All,
     };
 }

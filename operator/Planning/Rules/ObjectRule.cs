@@ -11,6 +11,8 @@ namespace Raft.Operator.Planning.Rules;
 /// <summary>Creates the ServiceAccount, the Services and the PodDisruptionBudget, and reverts external changes to them.</summary>
 internal static class ObjectRule
 {
+    private const string IfHealthyBudget = "IfHealthyBudget";
+
     public static Step? Decide(ClusterView view) => view.Deferred.FirstDue(FindSteps(view));
 
     private static IEnumerable<Step?> FindSteps(ClusterView view)
@@ -64,11 +66,25 @@ internal static class ObjectRule
     {
         var evictions = MaxUnavailable(view);
         var budget = view.Desired.DisruptionBudget(evictions, view.Observation.Features);
+        if (view.Observation.Features.UnhealthyPodEvictionPolicy && ProtectsLastCopy(view))
+            budget.Spec.UnhealthyPodEvictionPolicy = IfHealthyBudget;
         var others = view.Slots.Where(slot => !slot.IsVoter).ToList();
         if (evictions > 0 && view.VoterCount >= Math.Min(3, view.Desired.Replicas)
             && others.Exists(slot => slot.IsStuckAt(view.Now)) && !others.Exists(slot => slot.Pod?.Ready == true))
             budget.Spec = budget.Spec with { MaxUnavailable = null, MinAvailable = Math.Max(0, view.VoterCount - evictions) };
         return budget;
+    }
+
+    /// <summary>
+    /// Without a quorum, no pod is ready, and one of them may have the last copy of the data. The protection continues while a
+    /// replacement or a recovery leaves fewer than three voters.
+    /// </summary>
+    private static bool ProtectsLastCopy(ClusterView view)
+    {
+        var voters = view.MembersKnown ? view.VoterCount : StatefulSetRule.RequiredReplicas(view);
+        var wasProtected = view.Observation.Objects.OfType<V1PodDisruptionBudget>()
+            .Any(budget => budget.Spec?.UnhealthyPodEvictionPolicy == IfHealthyBudget);
+        return voters >= 3 || (wasProtected && view.Desired.Replicas >= 3);
     }
 
     private static V1PodDisruptionBudget? FindUnneededBudget(ClusterView view) => view.Desired.Cluster.Spec.DisruptionBudget.Enabled

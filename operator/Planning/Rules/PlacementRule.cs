@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Operator.Api;
 using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Planning.Rules;
@@ -18,15 +19,19 @@ internal static class PlacementRule
 
     public static CrowdedDomain? FindCrowded(ClusterView view)
     {
-        var zones = view.Observation.Nodes.Where(node => node.IsSelectedBy(view.Desired.Cluster.Spec.Placement)).Select(node => node.Zone);
-        return view.VoterCount < 3
-            ? null
-            : Find(isZone: false) ?? (zones.OfType<string>().Distinct().Count() > 1 ? Find(isZone: true) : null);
+        var checksZones = HasSeveralZones(view) || view.Desired.Cluster.Spec.Placement?.RequireSpread == PlacementSpec.Zones;
+        return view.VoterCount < 3 ? null : Find(isZone: false) ?? (checksZones ? Find(isZone: true) : null);
 
         CrowdedDomain? Find(bool isZone) => Group(view, isZone)
             .Where(domain => domain.Key is not null && domain.Count() > Quorum.Tolerance(view.VoterCount))
             .Select(domain => new CrowdedDomain(domain.Key!, isZone, [.. domain]))
             .FirstOrDefault();
+    }
+
+    public static bool HasSeveralZones(ClusterView view)
+    {
+        var nodes = view.Observation.Nodes.Where(node => node.IsSelectedBy(view.Desired.Cluster.Spec.Placement));
+        return nodes.Select(node => node.Zone).OfType<string>().Distinct().Count() > 1;
     }
 
     public static Step? Rebalance(ClusterView view)

@@ -4,6 +4,7 @@ using System.CommandLine;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning;
+using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
 
@@ -67,7 +68,8 @@ internal static class RecoverCommand
 
     /// <summary>Whether the operator has examined the volumes, and has found nothing to propose.</summary>
     private static bool IsFinal(RaftCluster cluster) =>
-        Invocation.Condition(cluster, ConditionTypes.RecoveryProposed)?.Reason is "NoBackup" or "SurvivorsUnreachable";
+        Invocation.Condition(cluster, ConditionTypes.RecoveryProposed)?.Reason
+            is "NoBackup" or "SurvivorsUnreachable" or StartObstacle.Replaced;
 
     /// <summary>Returns the proposal once the condition describes it.</summary>
     private static string? FindProposal(RaftCluster cluster) =>

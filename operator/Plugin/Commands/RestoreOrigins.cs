@@ -21,6 +21,10 @@ internal sealed class RestoreOrigins(Invocation call, DateTime? time, string? cl
         if (clusterId is not null)
             return Select(states);
 
+        var hasEarlierBackups = Invocation.Condition(source, ConditionTypes.EarlierBackups)?.Status == true;
+        if (hasEarlierBackups)
+            throw AskForId($"{source.Name()} lacks the data of an earlier cluster with its name", states);
+
         states.RemoveAll(state => !ids.Contains(state.Cluster.ClusterId));
         if (time is not null && !(time >= source.Status.Backup?.Recoverable?.From) && StoredState.Select(states, time) is { } earlier
             && time <= earlier.Cluster.Recoverable?.To)
@@ -72,6 +76,12 @@ internal sealed class RestoreOrigins(Invocation call, DateTime? time, string? cl
     private async Task<BackupBootstrapSpec> SelectLostAsync(List<StoredState> states, List<RaftBackupStore> stores)
     {
         var origin = Select(states);
+
+        // The newest cluster may have started empty by mistake. A restored one continues above the revision of its predecessor.
+        var own = states.ToLookup(state => state.Cluster.ClusterId == origin.ClusterId, state => state.Cluster.Revision);
+        if (time is null && own[false].Max() >= own[true].Max())
+            throw AskForId($"the newest cluster named {origin.ClusterName} does not continue the earlier ones", states);
+
         if (time is null || StoredState.Select(states, time) is not { } chosen || time <= chosen.Cluster.Recoverable?.To)
             return origin;
 
@@ -81,6 +91,13 @@ internal sealed class RestoreOrigins(Invocation call, DateTime? time, string? cl
             throw new PluginException($"{problem}; omit --to to restore the latest backup");
         await Console.Error.WriteLineAsync($"warning: as of {TimeText.Format(listedAt)}, {problem}; the restore may fail");
         return origin;
+    }
+
+    private static PluginException AskForId(string cause, List<StoredState> states)
+    {
+        var choices = states.Select(state => state.Cluster).DistinctBy(cluster => cluster.ClusterId)
+            .Select(cluster => $"{cluster.ClusterId} ({cluster.Keys} keys, last backup {TimeText.Format(cluster.LastBackupAt)})");
+        return new($"{cause}; select one with --cluster-id: {string.Join(", ", choices.DefaultIfEmpty("see `kubectl raft backups`"))}");
     }
 
     private BackupBootstrapSpec ToOrigin(StoredState state) => new()

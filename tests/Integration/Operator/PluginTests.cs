@@ -199,6 +199,18 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
         Assert.Contains("omit --to", await RestoreAsync("--to 2026-01-01T04:30:00Z"));
     }
 
+    [Theory]
+    [InlineData(5, "select one with --cluster-id: b2")]
+    [InlineData(5_000, "clusterId: b2")]
+    public async Task A_restore_takes_the_newest_lost_cluster_only_if_that_continues_the_earlier_one(long revision, string expected)
+    {
+        await AddStoreAsync("lost", newestRevision: revision);
+
+        var (_, output, errors) = await RunAsync(server.Kubeconfig, "restore lost --dry-run");
+
+        Assert.Contains(expected, output + errors);
+    }
+
     [Fact]
     public async Task The_list_of_backups_needs_only_the_store()
     {
@@ -267,7 +279,7 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
         ["patch", resource, "-n", _namespace, "--subresource=status", "--type=merge", "--patch", $$"""{"status": {{status}} }"""]);
 
     /// <summary>Adds a store with the archives of two cluster IDs: a1 from 01:00 to 02:00, and b2 from 03:00 to 04:00.</summary>
-    private async Task AddStoreAsync(string cluster)
+    private async Task AddStoreAsync(string cluster, long newestRevision = 200)
     {
         await server.KubectlAsync(
             ["apply", "-n", _namespace, "-f", "-"],
@@ -279,6 +291,7 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
 
         string Stored(string id, int hour) => $$"""
             {"namespace": "{{_namespace}}", "name": "{{cluster}}", "clusterId": "{{id}}", "backups": 1, "firstBackupAt": {{At(hour)}},
+             "revision": {{(id == "b2" ? newestRevision : 100)}},
              "lastBackupAt": {{At(hour)}}, "recoverable": {"from": {{At(hour)}}, "to": {{At(hour + 1)}} } }
             """;
     }

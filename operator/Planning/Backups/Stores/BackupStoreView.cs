@@ -14,6 +14,9 @@ internal sealed class BackupStoreView(RaftBackupStore store, JobObservation obse
     /// <summary>The backups in the store's namespace.</summary>
     public IReadOnlyList<RaftBackup> Backups { get; init; } = [];
 
+    /// <summary>The clusters that are about to form empty, and whose schedules use this store.</summary>
+    public IReadOnlyList<RaftCluster> NewClusters { get; init; } = [];
+
     /// <summary>A value that changes whenever the spec changes or a probe is requested.</summary>
     public string Trigger => $"{Owner.Generation()}/{Owner.GetAnnotation(BackupAnnotations.Probe)}";
 }

@@ -8,10 +8,13 @@ using Raft.Operator.Planning.Backups.Jobs;
 
 namespace Raft.Operator.Planning.Backups.Stores;
 
-/// <summary>Probes and lists a store when its spec changes, on request, after backups, and daily.</summary>
+/// <summary>Probes and lists a store when its spec changes, on request, before a cluster forms, after backups, and daily.</summary>
 internal sealed class ProbeRule() : JobRule<BackupStoreView, RaftBackupStoreStatus>(Name)
 {
     public const string Name = "probe";
+
+    /// <summary>The answers must fit into the Job's result. Further clusters get the next probe.</summary>
+    private const int NewClustersMax = 20;
 
     public static readonly TimeSpan Interval = TimeSpan.FromDays(1);
 
@@ -23,9 +26,11 @@ internal sealed class ProbeRule() : JobRule<BackupStoreView, RaftBackupStoreStat
     public override IEnumerable<DueJob> FindDue(BackupStoreView view)
     {
         var isCurrent = view.Status.ProbeTrigger == view.Trigger && view.Now < NextProbe(view.Owner.Name(), view.Backups, view.Status);
-        if (isCurrent || view.FindStore(view.Owner.Name()) is not { } store)
+        if ((isCurrent && view.NewClusters.All(cluster => HasAnswer(view, cluster))) || view.FindStore(view.Owner.Name()) is not { } store)
             yield break;
-        var task = new ProbeTask(AgentMounts.Store(store), store.Namespace());
+        var asked = view.NewClusters.OrderBy(cluster => HasAnswer(view, cluster)).Take(NewClustersMax)
+            .ToDictionary(cluster => cluster.Uid(), cluster => cluster.Name());
+        var task = new ProbeTask(AgentMounts.Store(store), store.Namespace()) { NewClusters = asked.Count > 0 ? asked : null };
         yield return new DueJob(store.Name(), view.Trigger, name => new AgentWorkload(store, name, task) { Store = store });
     }
 
@@ -48,11 +53,24 @@ internal sealed class ProbeRule() : JobRule<BackupStoreView, RaftBackupStoreStat
             ProbeTrigger = job.Trigger,
             Clusters = result.Contents?.Clusters.Select(ToStatus).ToList(),
             OmittedClusters = result.Contents?.Omitted is > 0 and var omitted ? omitted : null,
+            NewClusters = ListAnswers(view, result.Contents?.HasBackups) is [_, ..] answers ? answers : null,
         });
 
     public override BackupPlan<RaftBackupStoreStatus> OnFailed(
         BackupStoreView view, RaftBackupStoreStatus status, FailedJobStatus failure) =>
         (status with { ProbeTrigger = null }).ToPlan().WithWarning("ProbeFailed", $"{failure.Reason}: {failure.Message}");
+
+    private static bool HasAnswer(BackupStoreView view, RaftCluster cluster) =>
+        view.Status.NewClusters?.Any(answer => answer.Uid == cluster.Uid()) == true;
+
+    /// <summary>An earlier answer stays only while its cluster waits, and while the spec names the same store.</summary>
+    private static List<NewClusterStatus> ListAnswers(BackupStoreView view, IReadOnlyDictionary<string, bool>? found)
+    {
+        var latest = found?.Select(answer => new NewClusterStatus { Uid = answer.Key, HasBackups = answer.Value }) ?? [];
+        var earlier = view.Status.ProbeTrigger == view.Trigger ? view.Status.NewClusters ?? [] : [];
+        var waiting = earlier.IntersectBy(view.NewClusters.Select(cluster => cluster.Uid()), answer => answer.Uid);
+        return [.. latest.UnionBy(waiting, answer => answer.Uid)];
+    }
 
     private static StoredClusterStatus ToStatus(StoredCluster stored) => new()
     {
@@ -63,6 +81,7 @@ internal sealed class ProbeRule() : JobRule<BackupStoreView, RaftBackupStoreStat
         FirstBackupAt = stored.First.UtcDateTime,
         LastBackupAt = stored.Last.UtcDateTime,
         Keys = stored.Keys,
+        Revision = stored.Revision,
         Recoverable = stored is { From: { } from, To: { } to } ? new() { From = from.UtcDateTime, To = to.UtcDateTime } : null,
         Problem = stored.Problem?.ToString(),
     };

@@ -27,6 +27,12 @@ public sealed class BucketOnlyTests
         Assert.Equal(AgentFailureReason.KeyMissing, Assert.Single(await ListAsync(scenario.Store with { Encryption = null })).Problem);
         Assert.Empty(await ListAsync(scenario.Store with { Prefix = "team" }));
 
+        var asked = new Dictionary<string, string> { ["same"] = scenario.Location.Name, ["other"] = "other" };
+        var probe = new ProbeTask(scenario.Store, scenario.Location.Namespace) { NewClusters = asked };
+        var answers = (await scenario.SucceedAsync(probe)).Contents!.HasBackups!;
+        Assert.Equal((true, false), (answers["same"], answers["other"]));
+        Assert.False((await scenario.SucceedAsync(probe with { Namespace = "other" })).Contents!.HasBackups!["same"]);
+
         async Task<IReadOnlyList<StoredCluster>> ListAsync(StoreSettings store) =>
             (await scenario.SucceedAsync(new ProbeTask(store, "other"))).Contents!.Clusters;
     }

@@ -61,9 +61,47 @@ public sealed class RiskTests
     }
 
     [Fact]
-    public void Members_discard_history_only_on_request()
+    public void A_cluster_that_requires_zones_reports_that_it_has_only_one()
+    {
+        var cluster = Placed("012", rebalance: true, PlacementSpec.Zones);
+
+        var plan = Plan(cluster, "aaa");
+
+        Assert.Contains("add nodes in two other zones", plan.Status.Condition(ConditionTypes.QuorumAtRisk).Message);
+        Assert.IsType<Step.Nothing>(plan.Step);
+    }
+
+    [Fact]
+    public void Members_compact_for_their_quota_unless_the_user_has_chosen()
+    {
+        Assert.True(CompactsForQuota(_ => { }));
+        Assert.False(CompactsForQuota(spec => spec.Compaction = new() { KeepAll = true }));
+        Assert.False(CompactsForQuota(spec => spec.Compaction = new() { Retention = "1h" }));
+        Assert.False(CompactsForQuota(spec =>
+            spec.ServerOptions = new() { ExtraFlags = new Dictionary<string, string> { ["auto-compaction-retention"] = "0" } }));
+
+        static bool CompactsForQuota(Action<RaftClusterSpec> configure) =>
+            Pod(configure).Containers[0].Env.Any(variable => variable is { Name: "RAFT_QUOTA_COMPACTION", Value: "true" });
+    }
+
+    [Fact]
+    public void A_quota_compaction_causes_one_event_and_history_that_it_can_free_causes_no_warning()
+    {
+        var cluster = Placed("012", rebalance: false).WithReports(status =>
+            status with { StoreBytes = 95, QuotaUsedBytes = 10, QuotaBytes = 100, QuotaCompactedAt = TestResources.Start.UtcDateTime });
+
+        var status = cluster.Plan().Status;
+
+        Assert.Contains("standby", Assert.Single(Reporting.EventReport.Compare(cluster.Cluster.Status, status)).Message);
+        Assert.Empty(Reporting.EventReport.Compare(status, status));
+        Assert.DoesNotContain(status.Conditions!, condition => condition.Type == ConditionTypes.NearQuota);
+    }
+
+    [Fact]
+    public void A_retention_becomes_flags()
     {
         Assert.Empty(Flags(null));
+        Assert.Contains("--auto-compaction-retention=0", Flags(new() { KeepAll = true }));
         Assert.Contains("--auto-compaction-retention=168h", Flags(new() { Retention = "7d" }));
         Assert.Equal(["--auto-compaction-mode=periodic", "--auto-compaction-retention=1h"], Flags(new() { Retention = "1h" }));
         Assert.Equal(["--auto-compaction-mode=revision", "--auto-compaction-retention=500"], Flags(new() { Revisions = 500 }));
@@ -109,10 +147,10 @@ public sealed class RiskTests
 
     private static V1PodSpec Pod(Action<RaftClusterSpec> configure) => new DesiredState(TestResources.Cluster(configure: configure)).Template.Spec;
 
-    private static ObservationBuilder Placed(string nodes, bool rebalance)
+    private static ObservationBuilder Placed(string nodes, bool rebalance, string? spread = null)
     {
         var cluster = new ObservationBuilder(TestResources.Cluster(nodes.Length, configure: spec =>
-            (spec.Placement, spec.DisruptionBudget.Enabled) = (new() { Rebalance = rebalance }, false)));
+            (spec.Placement, spec.DisruptionBudget.Enabled) = (new() { Rebalance = rebalance, RequireSpread = spread }, false)));
         foreach (var (ordinal, node) in nodes.Index())
             cluster.WithPod(ordinal, pod => pod with { Node = $"node-{node}" });
         return cluster;

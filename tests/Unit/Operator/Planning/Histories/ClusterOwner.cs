@@ -55,6 +55,8 @@ internal sealed class ClusterOwner(ClusterSet clusters)
             && rightful is not null && one.Source == rightful && one.Run.Standby.SourceId == rightful.Run.Raft.Id;
         var canBeReused = one is { IsFree: true, Name: "db", Standing: not Standing.Rightful };
         var isSpare = one is { Name: "copy", IsFree: true };
+        var canBeRecovered = one is { Exists: true, Standing: not Standing.Standby } && (one.Runs || one.IsLost)
+            && status is { Bootstrapped: true, Members: [_, ..] } && one.Run.Cluster.Spec.Hibernated != true;
         var isDeleted = one is { Exists: false, HasManifest: true };
         return
         [
@@ -66,6 +68,7 @@ internal sealed class ClusterOwner(ClusterSet clusters)
             new($"release {one}", status.FindAction(ActionKinds.ReleaseSource) is not null && rightful?.Runs != true, () => Release(one)),
             new($"lose {one}", one.Runs, () => one.SetLost(true)),
             new($"recover the nodes of {one}", one.IsLost, () => one.SetLost(false)),
+            new($"recover {one} from its backup", canBeRecovered, () => Recover(one)),
             new($"delete {one}", one.Exists, () => one.Delete(withVolumes: false)),
             new($"delete {one} with its PVCs", one.HasVolumes, () => one.Delete(withVolumes: true)),
             new($"reinstall {one}", one.HasManifest, () => Reinstall(one)),
@@ -161,6 +164,19 @@ internal sealed class ClusterOwner(ClusterSet clusters)
         CommandRunner.Run(frozen.Run, frozen.Run.Cluster.Status.FindAction(ActionKinds.ReleaseSource)!.Command);
         (frozen.WasFrozen, frozen.HasLostFailback) = (false, false);
         Supersede(clusters.Rightful, frozen, BlindSpot.SourceReleased);
+    }
+
+    /// <summary>Approves the recovery whether or not the status offers that.</summary>
+    private void Recover(Installation one)
+    {
+        one.LoseVolumesBesideBackup();
+        for (var second = 0; one.Run.Cluster.Status.Recovery?.State != RecoveryStates.Proposed; second++)
+        {
+            Assert.True(second < 400, $"no recovery of {one} is proposed");
+            clusters.RunSecond();
+        }
+
+        one.Run.Approve(one.Run.Cluster.Status.Recovery.Proposal!);
     }
 
     /// <summary>Under the same name, the guide deletes the PVCs first.</summary>

@@ -70,7 +70,8 @@ internal sealed class ClusterSet
     }
 
     private static bool HasPodsInTransition(Installation one) => one.Run.Kubernetes.Pods.Count < one.Run.Kubernetes.Replicas
-        || one.Run.Kubernetes.Pods.Values.Any(pod => pod is { NodeLost: false, Running: false, IsRestoringFiles: false });
+        || one.Run.Kubernetes.Pods.Values.Any(pod => pod is { NodeLost: false, Running: false, IsRestoringFiles: false }
+            && one.Run.Kubernetes.Claims.GetValueOrDefault(pod.Ordinal)?.Disk.NodeDeleted != true);
 
     private static void LinkToSource(Installation one)
     {
@@ -89,6 +90,7 @@ internal sealed class ClusterSet
     {
         var kubernetes = one.Run.Kubernetes;
         one.WasStarted |= step is Step.CreateObject { Target: V1StatefulSet };
+        one.WasStarted |= step is BootstrapStep.StartRestore or RecoveryStep.ForceNewCluster;
         one.WasStarted |= step is Step.ScaleStatefulSet && kubernetes.Replicas == 0;
 
         // A standby has no writes of its own, so it may import again.

@@ -25,7 +25,8 @@ internal sealed class Installation
 {
     public Installation(string name, bool isRemote, int replicas, int seed)
     {
-        var cluster = TestResources.Cluster(replicas, configure: static spec => spec.DisruptionBudget.Enabled = false);
+        var cluster = TestResources.Cluster(replicas, configure: static spec =>
+            (spec.DisruptionBudget.Enabled, spec.Recovery.ProposeAfterSeconds) = (false, 10));
         cluster.Metadata.Name = name;
         Run = new(seed, cluster);
         IsRemote = isRemote;
@@ -127,6 +128,18 @@ internal sealed class Installation
         foreach (var pod in Run.Kubernetes.Pods.Values)
             pod.NodeLost = isLost;
         WasStopped |= isLost;
+    }
+
+    /// <summary>Deletes the nodes of all members. Only a backup remains, which is older than any freeze.</summary>
+    public void LoseVolumesBesideBackup()
+    {
+        Run.Agent.Backups.Clear();
+        Run.Agent.AddBackup($"backup-{Run.Steps.Count}", Run.Cluster.Status.ClusterId!, [-1]);
+        SetLost(false);
+        Run.Inject(VolumeFault.NodeDeleted, [.. Run.Kubernetes.Pods.Keys]);
+        if (Phase == StandbyPhases.Frozen)
+            Run.Standby.SetFrozen(false);
+        WasStopped = true;
     }
 
     /// <summary>Creates all objects again as Velero does: with new UIDs and creation times, without a status, and with the pods.</summary>

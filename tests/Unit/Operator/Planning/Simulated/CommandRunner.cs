@@ -19,6 +19,8 @@ internal static class CommandRunner
             run.ChangeSpec(spec => spec.Hibernated = true);
         else if (Match($$$"""patch {{{cluster}}} --type=merge -p '{"spec":{"bootstrap":null}}'""") is not null)
             run.ChangeSpec(spec => spec.Bootstrap = null);
+        else if (Match($$$"""patch {{{cluster}}} --type=merge -p '(?<patch>{"spec":{"bootstrap":{.*)'""") is { } restore)
+            run.ChangeSpec(spec => spec.Bootstrap = k8s.KubernetesJson.Deserialize<Api.RaftCluster>(restore["patch"].Value).Spec.Bootstrap);
         else if (Match($@"raft replace -n {space} {name}-(?<ordinal>\d)") is { } member)
             run.Kubernetes.Pods[int.Parse(member["ordinal"].Value, null)].ReplacementRequested = true;
         else if (Match($"delete pvc,pod -n {space} -l raft.io/cluster={name}") is not null)

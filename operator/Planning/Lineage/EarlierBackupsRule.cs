@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using k8s.Models;
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Agents;
+
+namespace Raft.Operator.Planning.Lineage;
+
+/// <summary>
+/// The part of the <see cref="StartRule"/> that keeps a cluster from forming empty while its backups say that it had data. After a
+/// namespace has been deleted, only the stores know that. Each one answers in its status, with its next probe.
+/// </summary>
+internal static class EarlierBackupsRule
+{
+    /// <summary>A store and its Secrets can be applied after the cluster, so a problem counts as lasting only after this time.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    /// <summary>Whether a cluster has yet to form, and would do so without data unless it has retained volumes.</summary>
+    public static bool Concerns(RaftCluster cluster) =>
+        cluster is { Spec.Bootstrap: null, Status: null or { ClusterId: null } } && !MayStartEmpty(cluster);
+
+    public static bool MayStartEmpty(RaftCluster cluster) =>
+        cluster.Spec.Recovery.StartEmpty == true || cluster.GetAnnotation(Labels.ApproveEmptyStart) == cluster.Uid();
+
+    public static StartObstacle? FindObstacle(ClusterView view)
+    {
+        if (!Concerns(view.Desired.Cluster) || view.IsParked || !view.Slots.All(slot => slot.IsUninitialized(view.Desired.Uid)))
+            return null;
+        var stores = view.Observation.Backups.Schedules.SelectMany(StoreReferences.Of).Distinct();
+        return stores.Select(store => FindObstacle(view, store)).OfType<StartObstacle>().MinBy(obstacle => obstacle.Kind);
+    }
+
+    private static StartObstacle? FindObstacle(ClusterView view, string name)
+    {
+        var store = view.Observation.Backups.Stores.FirstOrDefault(one => one.Name() == name);
+        var isCurrent = store is not null && store.Status.ObservedGeneration == store.Generation();
+        var reachable = isCurrent ? store!.Status.Conditions?.FirstOrDefault(one => one.Type == BackupConditionTypes.Reachable) : null;
+        var failure = reachable?.Status == "False" ? reachable.Message : null;
+        if ((StoreValidator.FindProblem(name, store)?.Message ?? failure) is { } problem)
+            return DescribeProblem(view, name, problem);
+
+        var answer = reachable?.Status == "True" ? store!.Status.NewClusters?.FirstOrDefault(one => one.Uid == view.Desired.Uid) : null;
+        return answer?.HasBackups switch
+        {
+            null => new(Obstacle.StoreUnchecked, $"checking that RaftBackupStore {name} has no earlier backups of this cluster", []),
+            true => DescribeBackups(view, name),
+            false => null,
+        };
+    }
+
+    private static StartObstacle DescribeBackups(ClusterView view, string store)
+    {
+        var restore = StartActions.Restore(view.Desired.Names, store);
+        var empty = StartActions.StartEmpty(view, "To start empty instead");
+        var message = $"RaftBackupStore {store} has backups of an earlier cluster with this name, so no empty cluster forms. "
+            + $"{restore.Description}, run: {restore.Command}. {empty.Description}, run: {empty.Command}";
+        return new(Obstacle.EarlierBackups, message, [restore, empty]);
+    }
+
+    private static StartObstacle DescribeProblem(ClusterView view, string store, string problem)
+    {
+        var empty = StartActions.StartEmpty(view, "To start empty without this check");
+        var message = $"RaftBackupStore {store} cannot be read: {problem.TrimEnd('.')}. It may have backups of an earlier cluster with "
+            + $"this name, so no empty cluster forms until it works. {empty.Description}, run: {empty.Command}";
+        var isLasting = view.Now.UtcDateTime - view.Desired.Cluster.CreationTimestamp() >= Patience;
+        return new(isLasting ? Obstacle.StoreUnreadable : Obstacle.StoreUnchecked, message, [empty]);
+    }
+}
