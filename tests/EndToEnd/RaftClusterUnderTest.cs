@@ -80,6 +80,13 @@ internal sealed class RaftClusterUnderTest(EndToEndEnvironment environment, stri
         JsonObject.Create((JsonElement)await _kubernetes.Client.CustomObjects.GetNamespacedCustomObjectAsync(
             "raft.io", "v1alpha1", Namespace, "raftclusters", name))!;
 
+    /// <summary>Runs the command of an action in the status, as a user would.</summary>
+    public async Task TakeActionAsync(string kind)
+    {
+        var actions = (await ResourceAsync())["status"]!["actions"]!.AsArray();
+        await Command.RunAsync("bash", ["-euc", (string)actions.Single(action => (string?)action!["kind"] == kind)!["command"]!]);
+    }
+
     public static JsonNode? Condition(JsonNode resource, string type) =>
         resource["status"]?["conditions"]?.AsArray().FirstOrDefault(condition => (string?)condition!["type"] == type);
 
