@@ -17,6 +17,8 @@ spec:
     quotaBackendBytes: 4294967296 # 4 GiB
   compaction: {retention: 1h}
   placement: {requireSpread: Zones}
+  bootstrap: # restores the latest backup if the volumes are gone, and otherwise has no effect
+    backup: {storeRef: {name: offsite}, optional: true}
 ---
 apiVersion: raft.io/v1alpha1
 kind: RaftBackupStore
