@@ -19,8 +19,11 @@ public sealed record RecoveryStatus
     [Description("Backup from which the cluster is restored if no member has survived.")]
     public RecoveryBackup? Backup { get; init; }
 
-    [Description("Promotions and freezes up to this time do not block the recovery. The fenced PVCs had that record.")]
-    public DateTime? ClearedUntil { get; init; }
+    [Description("The annotation raft.io/approve-start of the PVCs that the recovery deletes.")]
+    public DateTime? StartApprovedAt { get; init; }
+
+    [Description("Their annotation raft.io/source. It counts until a new PVC has it.")]
+    public string? Source { get; init; }
 }
 
 /// <summary>The surviving member with the most up-to-date log.</summary>

@@ -22,6 +22,9 @@ internal sealed class SuccessionReader
     /// </summary>
     private readonly ConcurrentDictionary<ObjectKey, string> _candidates = new();
 
+    /// <inheritdoc cref="Neighbor.Carried"/>
+    private readonly ConcurrentDictionary<ObjectKey, SourceRecord> _carried = new();
+
     public SuccessionReader(IEnumerable<IInformer> informers)
     {
         _claims = informers.OfType<Informer<V1PersistentVolumeClaim>>().First().Cache;
@@ -30,6 +33,12 @@ internal sealed class SuccessionReader
         _claims.Removed += Forget;
         foreach (var claim in _claims.ListAll())
             Note(claim);
+
+        var clusters = informers.OfType<Informer<RaftCluster>>().First().Cache;
+        clusters.Stored += NoteRecovery;
+        clusters.Removed += cluster => _carried.TryRemove(ObjectKey.Of(cluster), out _);
+        foreach (var cluster in clusters.ListAll())
+            NoteRecovery(cluster);
     }
 
     /// <summary>Raised with a cluster when a PVC that records its replacement changes. None of its own objects shows that.</summary>
@@ -40,7 +49,8 @@ internal sealed class SuccessionReader
         var names = ClusterNames.Of(cluster);
         var promoted = _candidates.Where(candidate => candidate.Key.Namespace == names.Namespace).Select(candidate => candidate.Value);
         var sources = (cluster.Spec.Bootstrap?.Follow?.Endpoints ?? []).Select(names.FindCluster).OfType<string>();
-        var others = promoted.Union(sources).Where(name => name != names.Cluster).Order(StringComparer.Ordinal);
+        var recovered = _carried.Select(record => record.Key).Where(key => key.Namespace == names.Namespace).Select(key => key.Name);
+        var others = promoted.Union(recovered).Union(sources).Where(name => name != names.Cluster).Order(StringComparer.Ordinal);
         return [.. others.Select(name => Read(names with { Cluster = name }))];
     }
 
@@ -56,7 +66,18 @@ internal sealed class SuccessionReader
     {
         var claims = _claims.List(new ObjectKey(names.Namespace, names.Cluster));
         var volumes = claims.Select(claim => VolumeView.From(claim, names)).OfType<VolumeView>();
-        return new(names.Cluster, [.. volumes.Where(volume => !volume.Terminating).OrderBy(volume => volume.Ordinal)]);
+        return new(names.Cluster, [.. volumes.Where(volume => !volume.Terminating).OrderBy(volume => volume.Ordinal)])
+        {
+            Carried = _carried.GetValueOrDefault(new ObjectKey(names.Namespace, names.Cluster)),
+        };
+    }
+
+    private void NoteRecovery(RaftCluster cluster)
+    {
+        if (SourceRecord.Parse(cluster.Status?.Recovery?.Source) is { } record)
+            _carried[ObjectKey.Of(cluster)] = record;
+        else
+            _carried.TryRemove(ObjectKey.Of(cluster), out _);
     }
 
     private void Note(V1PersistentVolumeClaim claim)

@@ -58,7 +58,8 @@ internal static class RetainedVolumes
 
     /// <summary>Returns the source that this cluster follows or has replaced.</summary>
     public static SourceRecord? FindSource(ClusterView view) =>
-        Find(view).Select(volume => volume.Source).OfType<SourceRecord>().MaxBy(record => record.PromotedAt);
+        Find(view).Select(volume => volume.Source).OfType<SourceRecord>().MaxBy(record => record.PromotedAt)
+        ?? SourceRecord.Parse(view.Status.Recovery?.Source);
 
     public static bool IsReplaced(ClusterView view) => Find(view).Exists(volume => volume.Standby == StandbyRecord.Replaced);
 

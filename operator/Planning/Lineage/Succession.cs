@@ -36,18 +36,15 @@ internal sealed record Succession(string? Successor, DateTimeOffset At, bool Was
     /// <summary>Whether there is any evidence, even if it has been superseded.</summary>
     public static bool IsRecorded(ClusterView view) => List(view, view.Observation.Freeze).Any();
 
-    public static bool IsSuperseded(ClusterView view, DateTimeOffset evidence) => evidence <= FindClearance(view);
-
-    /// <summary>Returns the time of this cluster's own promotion, or of a later approval.</summary>
-    public static DateTimeOffset? FindClearance(ClusterView view) =>
-        new[] { view.Standby?.Source?.PromotedAt ?? RetainedVolumes.FindSource(view)?.PromotedAt, FindApproval(view) }.Max();
+    public static bool IsSuperseded(ClusterView view, DateTimeOffset evidence) =>
+        evidence <= (view.Standby?.Source?.PromotedAt ?? RetainedVolumes.FindSource(view)?.PromotedAt) || evidence <= FindApproval(view);
 
     /// <summary>Returns the latest approval on the RaftCluster or its PVCs. A time in the future approves nothing.</summary>
-    /// <remarks>A recovery deletes the PVCs, so it carries their clearance to the new ones as an approval.</remarks>
+    /// <remarks>A recovery deletes the PVCs, so it carries their approval to the new ones.</remarks>
     public static DateTimeOffset? FindApproval(ClusterView view) => view.Observation.Volumes.Select(volume => volume.ApprovedAt)
         .Append(SourceRecord.ParseTime(view.Desired.Cluster.GetAnnotation(Labels.ApproveStart)))
         .Append(view.Status.Recovery is { State: RecoveryStates.Fencing or RecoveryStates.Reforming } running
-            ? PodView.Utc(running.ClearedUntil)
+            ? PodView.Utc(running.StartApprovedAt)
             : null)
         .Where(time => time <= view.Now)
         .Max();

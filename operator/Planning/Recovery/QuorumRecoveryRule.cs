@@ -81,7 +81,14 @@ internal static class QuorumRecoveryRule
         }
 
         var identity = view.Observation.FreshIdentity;
-        var fencing = recovery with { State = RecoveryStates.Fencing, ClearedUntil = Succession.FindClearance(view)?.UtcDateTime };
+
+        // The start rule's records must outlast the PVCs. Otherwise, the cluster that this one has replaced could start meanwhile.
+        var fencing = recovery with
+        {
+            State = RecoveryStates.Fencing,
+            StartApprovedAt = Succession.FindApproval(view)?.UtcDateTime,
+            Source = RetainedVolumes.FindSource(view)?.ToString(),
+        };
         return isApproved
             ? new($"changing the cluster ID from {view.ClusterId} to {identity.ClusterId}", fencing, identity)
             : Publish(current);

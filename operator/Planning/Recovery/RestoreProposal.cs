@@ -46,6 +46,7 @@ internal static class RestoreProposal
             State = RecoveryStates.Proposed,
             Proposal = string.Create(CultureInfo.InvariantCulture, $"restore/{backup.Name}/{index}{suffix}"),
             Backup = backup,
+            Source = view.Status.Recovery?.Source,
         };
     }
 

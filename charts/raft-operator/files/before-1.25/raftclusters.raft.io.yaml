@@ -1473,10 +1473,13 @@ spec:
                           format: int64
                           description: Index at which the restore stops, because later data is unusable. If unset, it replays the entire archived log.
                       description: Backup from which the cluster is restored if no member has survived.
-                    clearedUntil:
+                    startApprovedAt:
                       type: string
                       format: date-time
-                      description: Promotions and freezes up to this time do not block the recovery. The fenced PVCs had that record.
+                      description: The annotation raft.io/approve-start of the PVCs that the recovery deletes.
+                    source:
+                      type: string
+                      description: Their annotation raft.io/source. It counts until a new PVC has it.
                   description: State of the latest recovery from quorum loss. Unset if the operator has never proposed one.
                 fencedVolumes:
                   type: array

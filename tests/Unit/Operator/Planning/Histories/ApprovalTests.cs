@@ -29,6 +29,14 @@ public sealed class ApprovalTests
     }
 
     [Fact]
+    public void A_replaced_source_does_not_start_while_its_successor_is_recovered_on_new_volumes()
+    {
+        var history = new HistoryRun(seed: 0).Make("install db", "force dr", "reinstall db", "recover dr from its backup");
+
+        Assert.Equal((false, true), (history.Clusters["db"].AcceptsWrites, history.Clusters["dr"].AcceptsWrites));
+    }
+
+    [Fact]
     public void An_approval_names_each_promotion_and_freeze_that_it_covers()
     {
         var history = new HistoryRun(seed: 0).Make("install db", "drill dr", "promote remote db", "delete db with its PVCs");

@@ -117,7 +117,8 @@ internal sealed class HistoryRun
     {
         for (var count = 0; ShouldServe(one) && !IsOperated(one); count++)
         {
-            var action = one.Run.Cluster.Status.Actions?.FirstOrDefault(each => each.Kind != ActionKinds.FailBack);
+            var action = one.Run.Cluster.Status.Actions?
+                .FirstOrDefault(each => each.Kind is not (ActionKinds.FailBack or ActionKinds.RepairMember));
             Assert.True(action is not null && count < ActionsMax, $"{one} does not start, and no listed action helps");
             Actions.Add(action.Kind);
             Take(one, action);

@@ -133,7 +133,13 @@ internal sealed class OperatorSimulation
             Probes = pods.ToImmutableDictionary(pod => pod.Name, Probe),
             Members = members,
             Bootstrap = Agent.Observe() with { FollowAgent = Standby.Deployment, OldSource = Standby.OldSource },
-            Neighbors = [.. Neighbors.Select(other => new Neighbor(other.Names.Cluster, other._volumeCache.Current))],
+            Neighbors =
+            [
+                .. Neighbors.Select(other => new Neighbor(other.Names.Cluster, other._volumeCache.Current)
+                {
+                    Carried = SourceRecord.Parse(other.Cluster.Status.Recovery?.Source),
+                }),
+            ],
             Freeze = Standby.Freeze,
             Outages = Kubernetes.Pods.Values.Where(pod => pod.NodeDownSince is not null)
                 .ToImmutableDictionary(pod => pod.Ordinal, pod => new OutageView("node", pod.NodeDownSince)),
