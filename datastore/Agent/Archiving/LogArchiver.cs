@@ -31,7 +31,7 @@ internal sealed class LogArchiver(
     {
         var end = await RetryAsync(ArchiveActivity.Listing, () => FindEndAsync(cancellationToken), cancellationToken);
         var batches = Channel.CreateBounded<ArchiveBatch>(QueuedBatchesMax);
-        var follower = new LogFollower(task, end?.Position, batches.Writer, _tracker, time, logger);
+        var follower = new LogFollower(task, end?.Last, batches.Writer, _tracker, time, logger);
         await RunTogetherAsync([follower.RunAsync, token => UploadAsync(batches.Reader, end, token)], cancellationToken);
     }
 
@@ -46,7 +46,7 @@ internal sealed class LogArchiver(
             var segment = await ArchiveSegment.ReadAsync(repository, last.Name, cancellationToken);
             logger.LogInformation("Resuming archiving after index {Index}", chain.Last);
             _tracker.HandleResumed(chain);
-            return new ArchiveEnd(segment.Previous.Advance(segment.Entries), last.Name, chain.Head?.CompleteAt);
+            return new ArchiveEnd(segment, last.Name, chain.Head?.CompleteAt);
         }
         catch (Exception error) when (error.IsUnreadableObject())
         {
@@ -60,7 +60,7 @@ internal sealed class LogArchiver(
         // A graceful shutdown uploads the entries that have already been received.
         using var drain = new CancellationTokenSource();
         await using var registration = stopping.Register(() => drain.CancelAfter(DrainTimeout));
-        var (chain, head) = (end?.Position.Chain, new ChainHead(end?.Segment.ToString(), end?.CompleteAt, task.Schedule));
+        var (chain, head) = (end?.Last.Previous.Chain, new ChainHead(end?.Segment.ToString(), end?.CompleteAt, task.Schedule));
         await foreach (var batch in batches.ReadAllAsync(drain.Token))
         {
             if (chain != batch.Segment.Previous.Chain)
@@ -175,5 +175,5 @@ internal sealed class LogArchiver(
         await Task.WhenAll(running);
     }
 
-    private sealed record ArchiveEnd(ChainPosition Position, SegmentName Segment, DateTimeOffset? CompleteAt);
+    private sealed record ArchiveEnd(ArchiveSegment Last, SegmentName Segment, DateTimeOffset? CompleteAt);
 }

@@ -5,14 +5,15 @@ using Grpc.Core;
 using Raft.Agent.Layout;
 using Raft.Agent.Members;
 using Raft.AgentApi;
+using Raft.Node;
 using Raft.Protocol.V1;
 
 namespace Raft.Agent.Archiving;
 
 /// <summary>Reads the committed log from any member, divides it into batches, and starts a new chain after a gap.</summary>
-/// <param name="resumeAt">The end of the archive, or null to start a new chain.</param>
+/// <param name="resumeAfter">The last segment of the archive, or null to start a new chain.</param>
 internal sealed class LogFollower(
-    ArchiveTask task, ChainPosition? resumeAt, ChannelWriter<ArchiveBatch> batches, ArchiveTracker tracker, TimeProvider time,
+    ArchiveTask task, ArchiveSegment? resumeAfter, ChannelWriter<ArchiveBatch> batches, ArchiveTracker tracker, TimeProvider time,
     ILogger logger)
 {
     /// <summary>Minimum number of attempts before a gap is accepted. A Service can route each connection to a different member.</summary>
@@ -32,7 +33,8 @@ internal sealed class LogFollower(
     private readonly ArchiveSources _members = new(task.Members, task.Cluster, logger);
 
     /// <summary>The position before the pending entries.</summary>
-    private ChainPosition? _position = resumeAt;
+    private ChainPosition? _position = resumeAfter?.Previous.Advance(resumeAfter.Entries);
+    private RaftEntry? _lastCommand = FindLastCommand(resumeAfter?.Entries ?? []);
     private List<RaftEntry> _pending = [];
     private int _pendingBytes;
     private DateTimeOffset? _completeAt;
@@ -74,6 +76,14 @@ internal sealed class LogFollower(
     /// </summary>
     private static ulong FindStart(PositionResponse position) => Math.Max(position.FirstIndex, position.FirstIndexInMemory);
 
+    private static RaftEntry? FindLastCommand(IEnumerable<RaftEntry> entries) =>
+        entries.LastOrDefault(static entry => OfflineStateMachine.GetTimeUnixMs(entry) > 0);
+
+    private static AgentException OtherHistory(ulong index, ulong term) => new(
+        AgentFailureReason.MemberRejected,
+        $"The log of the member does not continue the archive, which ends with index {index} in term {term}. "
+        + "If the cluster was reset to an earlier state without a new cluster ID, archive it under another prefix.");
+
     private async Task FollowAsync(int attempt, CancellationToken cancellationToken)
     {
         using var channel = _members.Connect(attempt);
@@ -81,6 +91,7 @@ internal sealed class LogFollower(
         silence.CancelAfter(SilenceTimeout);
 
         var member = new Archive.ArchiveClient(channel);
+        await RequireSameHistoryAsync(member, silence.Token);
         var start = _position?.Index + 1 ?? FindStart(await member.PositionAsync(new(), cancellationToken: silence.Token));
         using var call = member.Follow(new FollowRequest { StartIndex = start }, cancellationToken: silence.Token);
         while (await call.ResponseStream.MoveNext(CancellationToken.None))
@@ -95,19 +106,25 @@ internal sealed class LogFollower(
         throw new AgentException(AgentFailureReason.MemberUnavailable, "The member ended the stream.");
     }
 
+    /// <summary>A cluster that was created again or rewound repeats indexes and terms, but not the times in its commands.</summary>
+    private async Task RequireSameHistoryAsync(Archive.ArchiveClient member, CancellationToken cancellationToken)
+    {
+        if (_position is null || _lastCommand is not { } archived)
+            return;
+        var live = await ArchiveSources.ReadEntryAsync(member, archived.Index, new(cancellationToken: cancellationToken));
+        if (live is not null && !live.Equals(archived))
+            throw OtherHistory(_position.Index, _position.Term);
+    }
+
     private void Append(FollowResponse message, ulong start)
     {
         _members.CheckClusterId(message.ClusterId);
         _position ??= ChainPosition.Begin(task.Cluster, start, message.PreviousTerm);
         var (index, term) = _pending is [.., var last] ? (last.Index, last.Term) : (_position.Index, _position.Term);
         if (message.PreviousTerm != term || !ArchiveSegment.AreConsecutive(message.Entries, index + 1))
-        {
-            throw new AgentException(
-                AgentFailureReason.MemberRejected,
-                $"The log of the member does not continue the archive, which ends with index {index} in term {term}. "
-                + "If the cluster was reset to an earlier state without a new cluster ID, archive it under another prefix.");
-        }
+            throw OtherHistory(index, term);
 
+        _lastCommand = FindLastCommand(message.Entries) ?? _lastCommand;
         _pending.AddRange(message.Entries);
         _pendingBytes += message.CalculateSize();
         if (message.CompleteUnixMs > 0)

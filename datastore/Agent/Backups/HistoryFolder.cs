@@ -3,6 +3,7 @@
 using System.Globalization;
 using Grpc.Core;
 using Raft.Agent.Layout;
+using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
 using Raft.Node;
@@ -74,12 +75,11 @@ internal sealed class HistoryFolder(BackupRepository repository, ClusterClient m
     /// <summary>Returns null if the member has compacted the entry, or serves too many archivers to send it.</summary>
     private async Task<RaftEntry?> TryReadEntryAsync(ulong index)
     {
-        using var call = new Archive.ArchiveClient(members).Follow(new() { StartIndex = index }, Options);
         try
         {
-            return await call.ResponseStream.MoveNext(stop) ? call.ResponseStream.Current.Entries.FirstOrDefault() : null;
+            return await ArchiveSources.ReadEntryAsync(new(members), index, Options);
         }
-        catch (RpcException error) when (error.StatusCode is StatusCode.OutOfRange or StatusCode.ResourceExhausted)
+        catch (RpcException error) when (error.StatusCode == StatusCode.ResourceExhausted)
         {
             return null;
         }

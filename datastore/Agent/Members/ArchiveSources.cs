@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Globalization;
+using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.AgentApi;
 using Raft.Protocol.V1;
@@ -16,6 +17,20 @@ internal sealed class ArchiveSources(MemberAccess access, ClusterLocation cluste
 
     /// <summary>Returns the member for an attempt. Consecutive attempts rotate through the members.</summary>
     public AgentEndpoint this[int attempt] => access.Endpoints[attempt % Count];
+
+    /// <summary>Returns a committed entry, or null if the member has compacted it.</summary>
+    public static async Task<RaftEntry?> ReadEntryAsync(Archive.ArchiveClient member, ulong index, CallOptions options)
+    {
+        using var call = member.Follow(new() { StartIndex = index }, options);
+        try
+        {
+            return await call.ResponseStream.ReadAllAsync().SelectMany(static message => message.Entries).FirstOrDefaultAsync();
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.OutOfRange)
+        {
+            return null;
+        }
+    }
 
     public GrpcChannel Connect(int attempt) => access.Open(this[attempt]);
 

@@ -76,6 +76,36 @@ public sealed class BackupHistoryTests
         }
     }
 
+    [Fact]
+    public async Task A_running_archiver_does_not_append_the_log_of_a_rebuilt_cluster_that_has_overtaken_it()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var member = cluster.Members[0];
+        var variables = new Dictionary<string, string>
+        {
+            ["ETCDCTL_ENDPOINTS"] = cluster.Endpoints,
+            ["RAFT_AGENT_STORE"] = Directory.CreateDirectory(Path.Combine(cluster.Folder, "store")).FullName,
+            ["RAFT_AGENT_SCRATCH_DIR"] = cluster.Folder,
+        };
+        await StandbyPair.PutAsync(cluster.GetChannel(member).CreateCallInvoker(), "abandoned");
+        await using var archiver = ChildProcess.Start(AgentProcess.ProgramPath, ["archive", "--max-delay=1s"], variables);
+        await Until.TrueAsync("the log is archived", () => archiver.Output.Contains("can be restored", StringComparison.Ordinal));
+
+        await archiver.SuspendAsync();
+        await member.Process!.KillAsync();
+        Directory.Delete(member.DataDirectory, recursive: true);
+        cluster.Start(member);
+        await cluster.WaitUntilReadyAsync();
+        for (var number = 0; number < 30; number++)
+            await StandbyPair.PutAsync(cluster.GetChannel(member).CreateCallInvoker(), "current");
+        await archiver.ResumeAsync();
+
+        await Until.TrueAsync("a second history", () => archiver.Output.Contains("now belong to the cluster", StringComparison.Ordinal));
+        var first = (string)(await CommandRun.OfAsync(variables, ["list", "-o=json"])).Json["clusters"]!.AsArray()[^1]!["cluster"]!;
+        var restored = await CommandRun.OfAsync(variables, ["restore", $"{cluster.Folder}/first.db", $"--cluster={first}", "-o=json"]);
+        Assert.Equal(2, (long)restored.Json["restore"]!["originalRevision"]!);
+    }
+
     /// <summary>The operator, and agents of earlier releases, write all histories of an ID to one folder.</summary>
     [Fact]
     public async Task In_a_shared_folder_retention_applies_only_to_the_current_history()
