@@ -88,6 +88,9 @@ public sealed record RestoreTask(
 
     /// <summary>If set, the restore creates this snapshot file instead, and ignores the member and the IDs.</summary>
     public string? SnapshotFile { get; init; }
+
+    /// <summary>The user's command without its choice of a cluster and a state, for errors that offer other choices.</summary>
+    public string? Command { get; init; }
 }
 
 /// <summary>Archives the log until the process is stopped. Retries after all failures and reports them in its status.</summary>

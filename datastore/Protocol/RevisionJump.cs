@@ -30,6 +30,16 @@ public static class RevisionJump
     public static long RevisionAt(DateTimeOffset time) =>
         (time - Epoch).Ticks / Unit.Ticks is > 0 and <= ClockMax and var clock ? clock : 0;
 
+    /// <summary>Returns a sentence that warns of a revision which breaks the rule's assumption. It may be empty.</summary>
+    public static string DescribeLead(long revision, DateTimeOffset now)
+    {
+        if (revision <= RevisionAt(now))
+            return "";
+        var period = TimeOf(revision + Margin) is { } end ? $"until {end:u}" : "for good";
+        return $" That is ahead of the clock, so {period}, a restore needs an explicit --bump-revision that takes it above all revisions "
+            + "that clients have seen.";
+    }
+
     /// <summary>Returns the time at which the clock reaches a revision, or null if it never does.</summary>
     public static DateTimeOffset? TimeOf(long revision) => revision <= ClockMax ? Epoch.AddTicks(revision * Unit.Ticks) : null;
 }

@@ -71,6 +71,15 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
 
     public T? Get<T>(Argument<T> argument) => parsed.GetValue(argument);
 
+    /// <summary>Returns the command as it can be pasted into a shell, without a login and without some flags that have a value.</summary>
+    public string Repeat(string[] without)
+    {
+        var words = parsed.Tokens.Select(static token => token.Value).ToList();
+        while (words.FindIndex(word => word is "--user" or "--password" || without.Contains(word)) is >= 0 and var flag)
+            words.RemoveRange(flag, Math.Min(2, words.Count - flag));
+        return string.Join(' ', words.Select(ShellWord.Quote).Prepend("raft-agent"));
+    }
+
     public string? GetSetting(Option<string> flag) => Get(flag) is [_, ..] text ? text : Variable(VariableOf(flag.Name[2..]));
 
     /// <summary>Returns null for an empty variable too.</summary>

@@ -44,7 +44,11 @@ internal static class RestoreFileCommand
         RestoreOrigin origin = id is null
             ? new RestoreOrigin.NewestBackup(target ?? RecoveryPoint.Latest, cluster.Namespace, cluster.Name, cluster.ClusterId)
             : new RestoreOrigin.NamedBackup(new(cluster, id));
-        var task = new RestoreTask(call.Store, origin, new([]), ClusterId: 0, MemberId: 0, bump) { SnapshotFile = path };
+        var task = new RestoreTask(call.Store, origin, new([]), ClusterId: 0, MemberId: 0, bump)
+        {
+            SnapshotFile = path,
+            Command = call.Repeat(without: ["--cluster", TargetFlags.Time.Name, TargetFlags.Revision.Name, LogIndex.Name, Backup.Name]),
+        };
         var result = (await call.RunAsync("restoring", task)).Restore!;
         var next = bump == 0
             ? "To keep the revision and the history, run 'raft-server snapshot restore --bump-revision=0' there."

@@ -28,13 +28,13 @@ internal sealed class RestoreChoices(RestoreTask task)
     private string Describe(StoredBackup backup)
     {
         var (location, manifest) = (backup.Location, backup.Manifest);
-        var selection = task.SnapshotFile is { } file
-            ? $"`raft-agent restore {file} --cluster {location.Cluster} --backup {location.BackupId}`"
+        var selection = task.Command is { } command
+            ? $"`{command} --cluster {location.Cluster} --backup {location.BackupId}`"
             : SelectIndex(location.Cluster, manifest.LogIndex);
         return $"{selection} ({manifest.StartedAt:u}, revision {manifest.Revision})";
     }
 
-    private string SelectIndex(ClusterLocation cluster, ulong index) => task.SnapshotFile is { } file
-        ? $"`raft-agent restore {file} --cluster {cluster} --log-index {index}`"
+    private string SelectIndex(ClusterLocation cluster, ulong index) => task.Command is { } command
+        ? $"`{command} --cluster {cluster} --log-index {index}`"
         : $"`kubectl raft restore {cluster.Name} --cluster-id {cluster.ClusterId} --log-index {index}`";
 }

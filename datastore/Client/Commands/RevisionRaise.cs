@@ -99,8 +99,8 @@ public sealed record RevisionRaise(long Revision, long Above, long Keys, DateTim
         if (!IsNeeded)
             return $"The cluster is at revision {Revision}, which is {Revision - Above} above {Above}. It needs no raise.";
         if (!isDryRun)
-            return $"Raised the revision from {Revision} to {NewRevision}.{DescribeLead()}";
-        var preview = $"Would raise the revision from {Revision} to {NewRevision}.{DescribeLead()}";
+            return $"Raised the revision from {Revision} to {NewRevision}.{RevisionJump.DescribeLead(NewRevision, Now)}";
+        var preview = $"Would raise the revision from {Revision} to {NewRevision}.{RevisionJump.DescribeLead(NewRevision, Now)}";
         return DiscardsHistory ? $"{preview} {Cost} The raise therefore needs {DiscardFlag}." : preview;
     }
 
@@ -118,15 +118,6 @@ public sealed record RevisionRaise(long Revision, long Above, long Keys, DateTim
             ["dryRun"] = Value.ForBool(isDryRun),
         },
     };
-
-    private string DescribeLead()
-    {
-        if (NewRevision <= RevisionJump.RevisionAt(Now))
-            return "";
-        var period = RevisionJump.TimeOf(NewRevision + RevisionJump.Margin) is { } end ? $"until {end:u}" : "for good";
-        return $" That is ahead of the clock, so {period}, a restore needs an explicit --bump-revision that takes it above all revisions "
-            + "that clients have seen.";
-    }
 
     private static Value Number(long number) => Value.ForString(number.ToString(CultureInfo.InvariantCulture));
 

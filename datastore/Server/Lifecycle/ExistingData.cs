@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Client.Commands;
 using Raft.Server.Options;
 using Raft.Storage;
 

@@ -3,6 +3,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Raft.Backup;
+using Raft.Protocol;
 using Raft.Server.Options;
 
 namespace Raft.Server.Snapshots;
@@ -119,6 +120,10 @@ internal static class SnapshotCommands
                 await output.WriteLineAsync(
                     "At its first start, the cluster jumps to a higher revision and drops its history, so that watchers reload. If no "
                     + "client has seen a later revision, --bump-revision=0 keeps both.");
+            }
+            else if (revisionBump > 0 && RevisionJump.DescribeLead(revision, DateTimeOffset.UtcNow) is [_, ..] lead)
+            {
+                await output.WriteLineAsync($"warning: the bump leads to revision {revision}.{lead} To avoid that, omit the bump.");
             }
         });
         return command;

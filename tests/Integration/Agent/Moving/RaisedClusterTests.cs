@@ -147,6 +147,20 @@ public sealed class RaisedClusterTests
         Assert.True(await MustListAgainAsync(pair.Standby.Cluster, seen + 1000));
     }
 
+    [Fact]
+    public async Task A_standby_of_a_source_that_has_never_been_written_to_follows_a_raise()
+    {
+        await using var pair = new StandbyPair(isEtcd: false);
+        await pair.StartSourceAsync();
+        await pair.FollowAsync();
+        await pair.Standby.Cluster.WaitForLatestVersionAsync();
+
+        await RaiseRun.OfAsync(pair.Source, ["--above=5"]);
+        var revision = await StandbyPair.PutAsync(pair.SourceCalls, "after");
+
+        Assert.Equal(revision, await pair.AssertCaughtUpAsync());
+    }
+
     [Theory]
     [InlineData("put")]
     [InlineData("delete")]

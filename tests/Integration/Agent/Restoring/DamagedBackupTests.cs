@@ -83,12 +83,13 @@ public sealed class DamagedBackupTests
         await File.AppendAllTextAsync(scenario.GetPath(Assert.Single(await scenario.ListAsync($"full/newer/{damaged}"))), "x");
         var (variables, file) = (CommandRun.VariablesOf(scenario), Path.Combine(scenario.Cluster.Folder, "latest.db"));
 
-        var refusal = await CommandRun.OfAsync(variables, ["restore", file], expected: AgentExitCodes.UnusableData);
+        var refusal = await CommandRun.OfAsync(
+            variables, ["restore", file, "--bump-revision=0"], expected: AgentExitCodes.UnusableData);
 
         Assert.False(File.Exists(file));
         var command = refusal.Error.Split('`')[1].Split(' ');
         var run = await CommandRun.OfAsync(variables, [.. command[1..], "-o=json"]);
-        Assert.Equal(older.Revision, (long)run.Json["restore"]!["originalRevision"]!);
+        Assert.Equal(older.Revision, (long)run.Json["restore"]!["revision"]!);
     }
 
     [Fact]
