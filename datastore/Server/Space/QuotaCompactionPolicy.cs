@@ -18,7 +18,8 @@ internal static class QuotaCompactionPolicy
     public static HistoryCut? Decide(SpaceFacts facts, long quorumRoom)
     {
         // The size in use includes an earlier compaction until that has ended.
-        if (facts is not { InUseBytes: { } inUse, HasCompactionWork: false } || facts.RemovableBytes < facts.QuotaBytes / 50)
+        if (facts is not { InUseBytes: { } inUse, RemovableBytes: { } history, HasCompactionWork: false }
+            || history < facts.QuotaBytes / 50)
         {
             return null;
         }

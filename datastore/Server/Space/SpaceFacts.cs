@@ -16,8 +16,8 @@ internal sealed record SpaceFacts(Volume Volume, long QuotaBytes, long StoreByte
     /// <summary>An estimate of the store's size without garbage. Null until the store has been scanned after a start.</summary>
     public long? InUseBytes { get; init; }
 
-    /// <summary>The history that a quota compaction could remove. It is 0 without <c>--quota-compaction</c>.</summary>
-    public long RemovableBytes { get; init; }
+    /// <summary>The history that a quota compaction could remove. Null without <c>--quota-compaction</c>.</summary>
+    public long? RemovableBytes { get; init; }
 
     /// <summary>The records that have become obsolete since the last complete rewrite. Merges may have removed them.</summary>
     public long ObsoleteBytes { get; init; }

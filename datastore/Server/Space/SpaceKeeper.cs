@@ -141,7 +141,7 @@ internal sealed class SpaceKeeper
             var live = _node.Store.Live;
             facts = Rewrites.Describe(known, compactedRevision) with
             {
-                RemovableBytes = _quotaCompaction is null ? 0 : Math.Max(0, live.Bytes - live.KeyBytes ?? 0),
+                RemovableBytes = _quotaCompaction is null ? null : Math.Max(0, live.Bytes - live.KeyBytes ?? 0),
                 UnflushedBytes = unflushed,
                 UnmergedBytes = unmerged,
                 SpareLogBytes = _getSpareLogBytes(),

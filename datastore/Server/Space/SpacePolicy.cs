@@ -71,8 +71,9 @@ internal static class SpacePolicy
         var isCatchingUp = facts.IsBehind
             || (facts.WasCatchingUp && (facts.HasCompactionWork || (store > facts.QuotaBytes && store - garbage <= facts.QuotaBytes)));
 
-        // History that is about to be compacted counts as garbage, so that a burst of writes raises no alarm.
-        var exceedsQuota = !isCatchingUp && store - Math.Min(garbage + facts.RemovableBytes, facts.QuotaBytes) > facts.QuotaBytes;
+        // With quota compactions, only the keys count, however far a burst of writes outruns the removal of their history.
+        var reclaimable = garbage + facts.RemovableBytes ?? Math.Min(garbage, facts.QuotaBytes);
+        var exceedsQuota = !isCatchingUp && store - reclaimable > facts.QuotaBytes;
         var rewrite = facts.IsRewriting ? RewriteReason.None : FindRewrite(facts, room, exceedsQuota);
         return new(report, fit, rewrite, exceedsQuota, isCatchingUp);
     }

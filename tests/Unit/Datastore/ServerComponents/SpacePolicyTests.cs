@@ -32,6 +32,7 @@ public sealed class SpacePolicyTests
             Store(1_500, 1_500) with { WasCatchingUp = true, HasCompactionWork = true }, RewriteReason.None, false),
         ["the same, if nothing is left to remove"] = (Store(1_500, 1_500) with { WasCatchingUp = true }, RewriteReason.None, true),
         ["history that is about to be compacted"] = (Store(1_500, 1_500, 0) with { RemovableBytes = 600 * MiB }, RewriteReason.None, false),
+        ["the same, after a burst"] = (Store(3_000, 1_500) with { RemovableBytes = 1_400 * MiB }, RewriteReason.Garbage, false),
         ["the same, with too many keys"] = (Store(1_500, 1_500, 0) with { RemovableBytes = 400 * MiB }, RewriteReason.None, true),
         ["too much data, and garbage"] = (Store(1_300, 1_100), RewriteReason.Garbage, true),
         ["more garbage than data"] = (Store(260, 130), RewriteReason.Garbage, false),
