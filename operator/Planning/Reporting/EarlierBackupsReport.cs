@@ -21,7 +21,10 @@ internal static class EarlierBackupsReport
         var (cluster, names) = (view.Desired.Cluster, view.Desired.Names);
         var startedEmpty = view is { Bootstrapped: true, Status: { Bootstrap: null or { StartedEmpty: true }, Mirroring: null } };
         var isOld = view.Now.UtcDateTime - cluster.CreationTimestamp() > NewClusterAge;
-        if (!startedEmpty || isOld || EarlierBackupsRule.MayStartEmpty(cluster) || ListEarlier(view) is not [var first, ..])
+
+        // Retained volumes may have been restored, or approved, under an earlier RaftCluster.
+        var isRetained = RetainedVolumes.Find(view).Exists(volume => volume.CreatedAt?.UtcDateTime < cluster.CreationTimestamp());
+        if (!startedEmpty || isOld || isRetained || EarlierBackupsRule.MayStartEmpty(cluster) || ListEarlier(view) is not [var first, ..])
             return null;
 
         var accept = StartActions.StartEmpty(view, "If the empty start was intended");
@@ -31,22 +34,22 @@ internal static class EarlierBackupsReport
         return new(true, "NotRestored", message) { Actions = [accept with { CanLoseWrites = false }] };
     }
 
-    /// <summary>Returns the other cluster IDs under this name, starting with the one that was backed up last.</summary>
-    private static List<(string Store, string Id, DateTime? At)> ListEarlier(ClusterView view)
+    /// <summary>Returns the other cluster IDs under this name, starting with the last one that had keys.</summary>
+    private static List<(string Store, string Id, bool HasKeys, DateTime? At)> ListEarlier(ClusterView view)
     {
         var (names, backups) = (view.Desired.Names, view.Observation.Backups);
         var listed =
             from store in backups.Stores
             from stored in store.Status.Clusters ?? []
             where (stored.Namespace, stored.Name) == (names.Namespace, names.Cluster)
-            select (Store: store.Name(), Id: stored.ClusterId, At: (DateTime?)stored.LastBackupAt);
+            select (Store: store.Name(), Id: stored.ClusterId, HasKeys: stored.Keys > 0, At: (DateTime?)stored.LastBackupAt);
         var recorded =
             from backup in backups.Backups
             let location = BackupLocation.TryParse(backup.Status.Path)
             where backup.IsUsable() && location is not null
-            select (Store: backup.Spec.StoreRef.Name, Id: location.Cluster.ClusterId, At: backup.Status.CompletedAt);
+            select (Store: backup.Spec.StoreRef.Name, Id: location.Cluster.ClusterId, HasKeys: false, At: backup.Status.CompletedAt);
         var earlier = listed.Concat(recorded)
             .Where(found => found.Id != view.Status.ClusterId && view.Status.FormerClusterIds?.Contains(found.Id) != true);
-        return [.. earlier.Order().OrderByDescending(found => found.At)];
+        return [.. earlier.Order().OrderByDescending(found => (found.HasKeys, found.At))];
     }
 }

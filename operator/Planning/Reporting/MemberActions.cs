@@ -35,11 +35,12 @@ internal static class MemberActions
         from slot in unhealthy
         where DamagedMemberRule.AcceptsRequest(view, slot) && !IsImageAtFault(view, slot)
         let outage = LostPodRule.DescribeWait(view, slot)
+        let condition = slot.Pod!.Node is null ? "only if no node will ever be able to use its volume: " : ""
         select new ClusterAction
         {
             Kind = ActionKinds.ReplaceMember,
             Member = slot.Name,
-            Description = outage ?? $"{slot.Name} gets a new volume, and copies the data from the other members",
+            Description = outage ?? $"{condition}{slot.Name} gets a new volume, and copies the data from the other members",
             Command = UserCommands.Replace(view.Desired.Names, slot.Name),
         };
 
@@ -62,6 +63,8 @@ internal static class MemberActions
     {
         if (slot.Healthy || slot.Pod is not { } pod || view.IsRestarting(slot))
             return false;
+        if (pod.Node is null)
+            return slot.IsStuckAt(view.Now); // a drained node often returns
         if (HealthRule.HasKnownFault(view, slot) || DamagedMemberRule.FindDamage(view, slot) is not null)
             return true;
         return view.Now - (pod.ReadyChangedAt ?? pod.CreatedAt) >= MemberSlot.StartTimeout && !CatchUp.IsAdvancing(view, slot);

@@ -124,7 +124,8 @@ public sealed class RiskTests
     [InlineData("store", "b0", "NotRestored")]
     [InlineData("store", "c1", null)]
     [InlineData("other", "b0", null)]
-    public void A_new_cluster_warns_about_earlier_backups_under_its_name(string name, string id, string? reason)
+    [InlineData("store", "b0", null, true)]
+    public void A_new_cluster_warns_about_earlier_backups_under_its_name(string name, string id, string? reason, bool isRetained = false)
     {
         var store = new RaftBackupStore
         {
@@ -132,7 +133,11 @@ public sealed class RiskTests
             Status = new() { Clusters = [new() { Namespace = "space", Name = name, ClusterId = id }] },
         };
 
-        var plan = Placed("012", rebalance: false).Plan(seen => seen with { Backups = new([], []) { Stores = [store] } });
+        var cluster = Placed("012", rebalance: false);
+        cluster.Cluster.Metadata.CreationTimestamp = TestResources.Start.UtcDateTime;
+        cluster.WithVolume(0, volume => volume with { CreatedAt = TestResources.Start.AddMinutes(isRetained ? -1 : 0) });
+
+        var plan = cluster.Plan(seen => seen with { Backups = new([], []) { Stores = [store] } });
 
         Assert.Equal(reason, plan.Status.Conditions!.SingleOrDefault(each => each.Type == ConditionTypes.EarlierBackups)?.Reason);
     }

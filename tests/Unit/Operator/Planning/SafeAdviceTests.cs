@@ -30,6 +30,20 @@ public sealed class SafeAdviceTests
         Assert.Equal([ActionKinds.RepairMember], cluster.Plan().Status.Actions!.Select(action => action.Kind));
     }
 
+    [Theory]
+    [InlineData(8, null)]
+    [InlineData(600, "only if no node will ever be able to use its volume")]
+    public void An_evicted_member_that_waits_for_its_node_is_not_simply_offered_for_replacement(int seconds, string? condition)
+    {
+        var cluster = new ObservationBuilder(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false));
+        var evictedAt = cluster.Now.AddSeconds(-seconds);
+        cluster.WithPod(2, pod => pod with { Ready = false, Node = null, Problem = "Unschedulable", ReadyChangedAt = null })
+            .WithPod(2, pod => pod with { CreatedAt = evictedAt })
+            .WithProbe(2, new Observation.MemberProbe.Unreachable("no address"));
+
+        Assert.Equal(condition, cluster.Plan().Status.FindAction(ActionKinds.ReplaceMember)?.Description.Split(':')[0]);
+    }
+
     [Fact]
     public void Retained_volumes_whose_pods_a_quota_rejects_are_not_offered_for_deletion()
     {
