@@ -36,8 +36,11 @@ internal sealed class ConfigurationFile(string path, List<string> problems)
         {
             var yaml = new YamlStream();
             yaml.Load(parser = new Parser(new StringReader(SettingText.ReadFile(path))));
-            foreach (var document in yaml.Documents)
-                ReadSection(document.RootNode, static key => key);
+            var documents = yaml.Documents.Select(static document => document.RootNode).Where(static root => !IsEmpty(root)).ToList();
+            if (documents.Count > 1)
+                problems.Add($"{path}:{documents[1].Start.Line}: a second YAML document begins; merge the documents, or remove one");
+            else if (documents.Count == 1)
+                ReadSection(documents[0], static key => key);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -116,10 +116,25 @@ internal static class SettingValues
 
     public static T Choice<T>(string text)
         where T : struct, Enum =>
-        Enum.TryParse<T>(text, ignoreCase: true, out var choice) && Enum.IsDefined(choice)
-            ? choice
+        Enum.GetNames<T>().Contains(text.Trim(), StringComparer.OrdinalIgnoreCase)
+            ? Enum.Parse<T>(text, ignoreCase: true)
             : throw new SettingException(
                 $"invalid value '{text}': expected {string.Join(", ", Enum.GetNames<T>().Select(name => name.ToLowerInvariant()))}");
+
+    /// <summary>Refuses to create a directory whose name was meant for a shell. The member would start empty beside its data.</summary>
+    public static string DataDirectory(string text)
+    {
+        var isForShell = text.StartsWith('~')
+            || text.StartsWith('$')
+            || text.Contains("${", StringComparison.Ordinal)
+            || text.Contains("$(", StringComparison.Ordinal)
+            || (text.EndsWith('\\') && !Path.EndsInDirectorySeparator(text));
+        return isForShell && !Directory.Exists(text)
+            ? throw new SettingException(
+                $"'{text}' does not exist, and only a shell interprets ~, $ and \\. Write the full path, with a space before a final \\. "
+                + "To use this very name, create the directory")
+            : text;
+    }
 
     public static TimeSpan DurationOrZero(string text, TimeSpan min) =>
         GoDuration.TryParse(text) == TimeSpan.Zero ? TimeSpan.Zero : Duration(text, min);

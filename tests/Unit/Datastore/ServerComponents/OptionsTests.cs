@@ -87,6 +87,13 @@ public sealed class OptionsTests : IDisposable
     [InlineData("--discovery-srv=example.com", "list them in --initial-cluster")]
     [InlineData("@missing.txt", "cannot read the flags in 'missing.txt'")]
     [InlineData("--data-dir", "needs a value")]
+    [InlineData("--data-dir=~/data", "only a shell")]
+    [InlineData("--data-dir=$DATA/member", "only a shell")]
+    [InlineData("--data-dir=/var/${NAME}", "only a shell")]
+    [InlineData("--data-dir=/var/$(NAME)", "only a shell")]
+    [InlineData("--data-dir=data\\", "only a shell")]
+    [InlineData("--auto-compaction-mode=periodic,revision", "expected periodic, revision")]
+    [InlineData("--initial-cluster-state=1", "expected new, existing")]
     [InlineData("--tls-min-version=TLS1.1", "expected TLS1.2 or TLS1.3")]
     [InlineData("--cipher-suites=5", "unknown suite")]
     [InlineData("--shutdown-timeout=-1s", "invalid duration '-1s'")]
@@ -176,9 +183,22 @@ public sealed class OptionsTests : IDisposable
     [InlineData("name: a\nsocket-options:\n\treuse-port: true", ":3: invalid YAML")]
     [InlineData("name: a\nname: b", ":2: invalid YAML")]
     [InlineData("name: a\ncors: 'b", ":2: invalid YAML")]
+    [InlineData("name: a\n---\nname: b", ":3: a second YAML document")]
     [InlineData("client-transport-security:\n  client-auth: true", ":2: unknown setting")]
     public void An_error_in_the_file_names_its_line(string text, string expected) =>
         Rejects_an_invalid_flag_with_the_expected_message($"--config-file={Save(text)}", expected);
+
+    [Fact]
+    public void Empty_documents_in_the_file_are_ignored() =>
+        Assert.Equal("a", Read([$"--config-file={Save("---\n---\nname: a\n---\n")}"]).Name);
+
+    [Fact]
+    public void An_existing_data_directory_opens_whatever_its_name()
+    {
+        var directory = _folder.CreateSubdirectory("${NAME}").FullName;
+
+        Assert.Equal(directory, Read([$"--data-dir={directory}"]).DataDirectory);
+    }
 
     [Fact]
     public void A_setting_without_a_meaning_here_causes_one_notice()
