@@ -34,8 +34,9 @@ public sealed class ConnectionOptions(string prefix, string variablePrefix, (str
         var certificates = new ClientCertificates(GetFile(_authority), GetFile(_certificate), GetFile(_key));
         certificates.Read();
         var scheme = (certificates.AuthorityFile ?? certificates.CertificateFile) is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps;
+        var endpoints = Get(_endpoints) ?? "127.0.0.1:2379";
         var urls =
-            from text in (Get(_endpoints) ?? "127.0.0.1:2379").Split(',', StringSplitOptions.TrimEntries)
+            from text in endpoints.TrimEnd(',', ' ').Split(',', StringSplitOptions.TrimEntries)
             select MemberChannel.ParseUrl(text.Contains("://", StringComparison.Ordinal) ? text : $"{scheme}://{text}")
                 ?? throw new FormatException($"invalid endpoint '{text}': expected HOST:PORT, or an http or https URL");
 

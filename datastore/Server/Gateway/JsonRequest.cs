@@ -23,8 +23,8 @@ internal sealed class JsonRequest
 
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
 
-    /// <summary>Rejects duplicate property names, as etcd does.</summary>
-    private static readonly JsonDocumentOptions WithoutDuplicates = new() { AllowDuplicateProperties = false };
+    /// <summary>Rejects duplicate property names, as etcd does. Each of the 32 permitted nested transactions takes three levels.</summary>
+    private static readonly JsonDocumentOptions WithoutDuplicates = new() { AllowDuplicateProperties = false, MaxDepth = 128 };
 
     /// <summary>The characters that must be normalized before base64 is decoded: the URL-safe characters and line breaks.</summary>
     private static readonly SearchValues<char> OtherBase64 = SearchValues.Create("-_\r\n");

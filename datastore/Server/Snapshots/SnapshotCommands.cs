@@ -70,7 +70,7 @@ internal static class SnapshotCommands
             .ToDictionary(
                 setting => setting.Name, setting => new Option<string>("--" + setting.Name) { Description = setting.Description });
         var file = File();
-        var skip = new Option<bool>("--skip-hash-check") { Description = "Accept a file with a wrong or missing SHA-256 checksum." };
+        var skip = SkipHashCheck();
         var configFile = new Option<string>("--config-file") { Description = "The configuration file with the member's settings." };
         var bump = new Option<long?>("--bump-revision")
         {
@@ -132,6 +132,7 @@ internal static class SnapshotCommands
     private static Command Status(TextWriter output)
     {
         var file = File();
+        var skip = SkipHashCheck();
         var form = new Option<string>("--write-out", "-w")
         {
             Description = "Output format: simple, json, table or fields.",
@@ -144,12 +145,19 @@ internal static class SnapshotCommands
             + "temporary directory.")
         {
             file,
+            skip,
             form,
         };
         command.SetAction(async (parsed, _) =>
-            await output.WriteLineAsync((await SnapshotStatus.ReadAsync(parsed.GetValue(file)!)).Write(parsed.GetValue(form)!)));
+        {
+            var status = await SnapshotStatus.ReadAsync(parsed.GetValue(file)!, parsed.GetValue(skip));
+            await output.WriteLineAsync(status.Write(parsed.GetValue(form)!));
+        });
         return command;
     }
+
+    private static Option<bool> SkipHashCheck() =>
+        new("--skip-hash-check") { Description = "Accept a file with a wrong or missing SHA-256 checksum." };
 
     private static Command Salvage(TextWriter output, TextWriter error)
     {

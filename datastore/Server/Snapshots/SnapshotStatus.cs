@@ -23,9 +23,9 @@ internal sealed record SnapshotStatus(uint Hash, long Revision, long Keys, long 
     /// </summary>
     /// <exception cref="SnapshotException">The snapshot is invalid.</exception>
     /// <exception cref="IOException">A disk operation failed.</exception>
-    public static async Task<SnapshotStatus> ReadAsync(string path)
+    public static async Task<SnapshotStatus> ReadAsync(string path, bool skipHashCheck)
     {
-        using var snapshot = await SnapshotFile.OpenAsync(path, skipHashCheck: false);
+        using var snapshot = await SnapshotFile.OpenAsync(path, skipHashCheck);
         var folder = Directory.CreateTempSubdirectory("raft-snapshot-");
         try
         {

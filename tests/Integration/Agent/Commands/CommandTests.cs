@@ -73,7 +73,7 @@ public sealed class CommandTests
 
         Assert.Matches("needs the root role", (await CommandRun.OfAsync(variables, rollback, expected: 75)).Error);
         (variables["ETCDCTL_USER"], variables["ETCDCTL_PASSWORD"]) = ("root", "secret");
-        variables["ETCDCTL_ENDPOINTS"] = $"127.0.0.1:{FreePort.Take()},{scenario.Cluster.Endpoints}";
+        variables["ETCDCTL_ENDPOINTS"] = $"127.0.0.1:{FreePort.Take()},{scenario.Cluster.Endpoints},";
         Assert.Matches("Create +/app/a", (await CommandRun.OfAsync(variables, [.. rollback, "--dry-run"])).Output);
         Assert.Contains("created 1,", (await CommandRun.OfAsync(variables, [.. rollback, "--yes"])).Output, StringComparison.Ordinal);
         Assert.Contains("nothing to write", (await CommandRun.OfAsync(variables, rollback)).Output, StringComparison.Ordinal);

@@ -221,6 +221,24 @@ public sealed class GatewayTests(EmptyCluster empty)
             JsonNode.Parse((await lines.ReadLineAsync(TestContext.Current.CancellationToken))!)!["result"]!;
     }
 
+    [Theory]
+    [InlineData(32, HttpStatusCode.OK)]
+    [InlineData(33, HttpStatusCode.BadRequest)]
+    public async Task Transactions_nest_as_deeply_as_through_gRPC(int levels, HttpStatusCode expected)
+    {
+        var cluster = await empty.GetAsync();
+        var body = """{"success":[{"request_range":{"key":"YQ=="}}]}""";
+        for (var level = 0; level < levels; level++)
+        {
+            body = $$"""{"success":[{"request_txn":{{body}}}]}""";
+        }
+
+        using var content = new StringContent(body);
+        using var response = await Http.PostAsync($"{cluster.Endpoints}/v3/kv/txn", content, TestContext.Current.CancellationToken);
+
+        Assert.Equal(expected, response.StatusCode);
+    }
+
     [Fact]
     public async Task An_invalid_request_closes_its_stream()
     {

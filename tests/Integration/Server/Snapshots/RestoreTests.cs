@@ -274,6 +274,7 @@ public sealed class RestoreTests : IDisposable
         await File.WriteAllBytesAsync(Snapshot, bytes[..^32], Stop);
         Assert.Equal(ServerCommand.Failed, (await RestoreAsync()).ExitCode);
         Assert.Equal(0, (await RestoreAsync("--skip-hash-check")).ExitCode);
+        Assert.Equal(0, (await ServerCommand.RunAsync("snapshot", "status", Snapshot, "--skip-hash-check")).ExitCode);
         Directory.Delete(Target, recursive: true);
 
         await File.WriteAllBytesAsync(Snapshot, bytes[..(bytes.Length / 2 / 512 * 512)], Stop);
