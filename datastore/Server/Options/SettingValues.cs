@@ -121,7 +121,7 @@ internal static class SettingValues
             : throw new SettingException(
                 $"invalid value '{text}': expected {string.Join(", ", Enum.GetNames<T>().Select(name => name.ToLowerInvariant()))}");
 
-    /// <summary>Refuses to create a directory whose name was meant for a shell. The member would start empty beside its data.</summary>
+    /// <summary>Refuses to create a directory whose name was meant for a shell. The member would start empty, without its data.</summary>
     public static string DataDirectory(string text)
     {
         var isForShell = text.StartsWith('~')
