@@ -10,7 +10,7 @@ export DOTNET_NOLOGO := 1
 
 .DEFAULT_GOAL := help
 .PHONY: help build run up down docs
-.PHONY: test quick test-servers test-all lint audit
+.PHONY: test test-servers test-all lint audit
 .PHONY: crds docs-update scenarios-update counts-update
 .PHONY: lab exercise sim check
 .PHONY: differential robustness soak surroundings planted-faults
@@ -54,8 +54,6 @@ test: ## run the short tests, which need only the .NET SDK
 ## QUICK=0 adds the analyzers and more random cases
 ## NATIVE=1 uses the image's server binary
 	@tests/run.sh --quick $(PROJECT)
-
-quick: test ## the same as `make test`
 
 test-servers: ## also run the tests that start servers, and more random cases
 ## It uses the image's server binary, and needs gcc.

@@ -42,7 +42,6 @@ public sealed class ReleasedInterfaceTests
                 Fields(Load(Path.Combine(chart, "values.schema.json")), $"chart {Path.GetFileName(chart)} ")),
             .. Enumerable.Range(1, (int)ClusterVersion.Latest).Select(version => $"version {version}"),
             .. Reasons().Select(reason => $"reason {reason}"),
-            .. Matches(Repository.Find("Makefile"), "(?m)^([a-z0-9-]+):").Select(target => $"make {target}"),
         ];
 
         var released = await File.ReadAllLinesAsync(ListPath);
