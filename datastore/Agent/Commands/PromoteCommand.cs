@@ -121,19 +121,11 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
 
     private async Task<StandbyStatus?> ForceAsync(StandbyStatus status)
     {
-        RequireSilentSource(status);
+        if (status.State.HasSourceAt(status.NowUnixMs))
+            throw Failure(DescribeRefusedForce(status));
         if (!await ConfirmAsync(DescribeForce(status), "Continue?"))
             return null;
-
-        // The source may have returned during the question. Members of release 0.5.0 do not check that for a stalled standby.
-        RequireSilentSource(await standby.ReadAsync(call.Stop));
         return await standby.ChangeAsync(status, new() { ForceAtRevision = status.Header.Revision }, call.Stop);
-
-        static void RequireSilentSource(StandbyStatus status)
-        {
-            if (status.State.HasSourceAt(status.NowUnixMs))
-                throw Failure(DescribeRefusedForce(status));
-        }
     }
 
     private async Task<StandbyStatus?> PromoteAsync(StandbyStatus status, TimeSpan timeout)
@@ -215,10 +207,7 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
     {
         if (!attempt.State.IsStandby)
             return;
-        if (attempt.ClusterVersion >= ClusterVersion.StandbyProgress)
-            await ChangeAsync(attempt, new() { BeginStop = attempt.State.Attempt });
-        else
-            call.Output.Say($"warning: below cluster version {ClusterVersion.StandbyProgress}, the timeout also applies to the stop");
+        await ChangeAsync(attempt, new() { BeginStop = attempt.State.Attempt });
         call.Output.Say("etcd is frozen; stopping it");
 
         // Standard output is reserved for the result.

@@ -138,8 +138,6 @@ internal sealed class Findings(TimeProvider time, ILogger logger)
             var change = _next.Clone();
             (change.Report, change.HasContact, _next.HasContact) = (_report.Clone(), hasContact || _next.HasContact, false);
             (change.Report.Problem, change.Report.IsStalled) = (problem.Text ?? "", problem.Severity == Severity.Stall);
-            if (status.ClusterVersion < ClusterVersion.StandbyProgress)
-                change.Report.Comparison = null;
             if (GetLag(status.Header.Revision) is { } lag)
                 change.LagMs = (long)lag.TotalMilliseconds;
             return change;

@@ -12,13 +12,13 @@ using Raft.Protocol.V1;
 namespace Raft.Agent.Following;
 
 /// <summary>The result of a linearizable read of the source.</summary>
-/// <param name="Own">The status of a source that runs this server, from release 0.5.0 on.</param>
+/// <param name="Own">The status of a source that runs this server.</param>
 internal sealed record SourceState(ResponseHeader Header, bool IsEtcd, StandbyStatus? Own)
 {
     public long Revision => Header.Revision;
 
-    /// <summary>The operator of an earlier release would disarm the alarm that freezes etcd.</summary>
-    public bool CanBeFrozen => IsEtcd || Own?.ClusterVersion >= ClusterVersion.Standby;
+    /// <summary>A source below the oldest supported cluster version could ignore a freeze, or have it lifted by its operator.</summary>
+    public bool CanBeFrozen => IsEtcd || Own?.ClusterVersion >= ClusterVersion.Oldest;
 
     /// <summary>Requires that this is the cluster whose history the standby has.</summary>
     /// <param name="standby">A status from before the read.</param>

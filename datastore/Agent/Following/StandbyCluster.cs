@@ -38,8 +38,7 @@ internal sealed class StandbyCluster(ClusterClient members) : IDisposable
 
     public Task<StandbyStatus> AbandonAsync(StandbyStatus basis, string reason, CancellationToken stop, bool isTimeout = false)
     {
-        var change = new PhaseChange { Attempt = basis.State.Attempt, Phase = Phase.Following, Reason = reason };
-        change.IsTimeout = isTimeout && basis.ClusterVersion >= ClusterVersion.StandbyProgress;
+        var change = new PhaseChange { Attempt = basis.State.Attempt, Phase = Phase.Following, Reason = reason, IsTimeout = isTimeout };
         return ChangeAsync(basis, new() { Phase = change }, stop);
     }
 

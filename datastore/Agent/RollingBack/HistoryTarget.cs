@@ -32,8 +32,7 @@ internal sealed record HistoryTarget(long? Revision, string? Problem = null, boo
 
         var earliest = TimeArguments.Format(found.EarliestUnixMs) is { } time ? $" (it can return to {time} or later)" : "";
         return new(null, found.IsUndated
-            ? $"The time of the writes from before the cluster reached version {ClusterVersion.RevisionTimes} is unknown to the "
-                + $"history{earliest}"
+            ? $"The time of imported or migrated writes is unknown to the history{earliest}"
             : $"The history does not go back to {target.Time:u}{earliest}");
     }
 }

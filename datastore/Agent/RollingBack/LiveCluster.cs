@@ -57,17 +57,8 @@ internal sealed class LiveCluster(ClusterClient members, RollbackTask task, Canc
         }
     }
 
-    public async Task<LocateResponse> LocateAsync(LocateRequest request)
-    {
-        try
-        {
-            return await new Revisions.RevisionsClient(Reads.Invoker).LocateAsync(request, Options);
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            return new() { IsUndated = true }; // a release without times
-        }
-    }
+    public async Task<LocateResponse> LocateAsync(LocateRequest request) =>
+        await new Revisions.RevisionsClient(Reads.Invoker).LocateAsync(request, Options);
 
     /// <summary>Returns when a revision was written, or null if the history does not know.</summary>
     public async Task<DateTimeOffset?> FindTimeAsync(long? revision) =>

@@ -19,17 +19,10 @@ internal sealed class SpaceCheck(LiveCluster cluster, IEnumerable<QuotaStatus> q
 
     public static async Task<SpaceCheck> CreateAsync(LiveCluster cluster)
     {
-        try
-        {
-            var all = await new Tenants.TenantsClient(cluster.Reads.Invoker).ListQuotasAsync(new(), cluster.Options);
-            var prefix = cluster.Range.Start;
-            return new(cluster, all.Quotas.Where(
-                one => one.Quota.Prefix.Span.StartsWith(prefix.Span) || prefix.Span.StartsWith(one.Quota.Prefix.Span)));
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            return new(cluster, []); // a release without quotas
-        }
+        var all = await new Tenants.TenantsClient(cluster.Reads.Invoker).ListQuotasAsync(new(), cluster.Options);
+        var prefix = cluster.Range.Start;
+        return new(cluster, all.Quotas.Where(
+            one => one.Quota.Prefix.Span.StartsWith(prefix.Span) || prefix.Span.StartsWith(one.Quota.Prefix.Span)));
     }
 
     public void Add(PlannedWrite write)

@@ -56,10 +56,6 @@ public sealed class HistorySearch
             {
                 return;
             }
-            catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-            {
-                throw new RpcException(new(StatusCode.FailedPrecondition, "this command needs members of release 0.4.0 or later"));
-            }
 
             foreach (var change in _page.Changes)
                 _runs.Add(change);
@@ -83,7 +79,7 @@ public sealed class HistorySearch
                 : _page.OldestRevision == 1 ? "The history goes back to the first write."
                 : $"The history goes back to revision {_page.OldestRevision} ({OldestTime ?? "time unknown"}).",
             Lines.Any(static line => line.Changes.TimeUnixMs == 0)
-                ? $"The time is unknown for writes from before the cluster reached version {ClusterVersion.RevisionTimes}."
+                ? "The time is unknown for imported writes, and for those of releases that did not record it."
                 : null,
             rows is [] ? null
                 : Lines.Select(static line => line.Changes.TimeUnixMs).Except([0]).Count() < rows.Count

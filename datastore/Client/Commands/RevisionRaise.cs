@@ -131,7 +131,7 @@ public sealed record RevisionRaise(long Revision, long Above, long Keys, DateTim
         }
         catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
         {
-            throw Refuse("the member is etcd, or older than release 0.5.0; only a later release can be raised while it runs");
+            throw Refuse("the member is etcd, which cannot be raised while it runs");
         }
     }
 }
