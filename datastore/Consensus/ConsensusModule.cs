@@ -96,18 +96,6 @@ public sealed class ConsensusModule
         set => _raft.DefersCommitUpdates = value;
     }
 
-    /// <summary>Whether heartbeats carry a <see cref="HealthReport"/>. Set it once all members understand these.</summary>
-    public bool ReportsHealth
-    {
-        get => _raft.ReportsHealth;
-        set
-        {
-            _raft.ReportsHealth = value;
-            if (_raft.LeaderState is { } leader)
-                Diagnosis.MeasureRoom(_raft, leader);
-        }
-    }
-
     /// <summary>
     /// Whether committed entries pile up faster than the state machine applies them. A follower then withholds its acknowledgements, so
     /// that the leader's flow control bounds its memory.

@@ -6,9 +6,9 @@ using Raft.KeyValue.Compacting;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Leases;
 using Raft.KeyValue.Maintenance;
+using Raft.KeyValue.Migration;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Reading;
-using Raft.KeyValue.ReleasedLogs;
 using Raft.KeyValue.Requests;
 using Raft.KeyValue.Sessions;
 using Raft.KeyValue.Standby;
@@ -58,8 +58,8 @@ public sealed class StoreTransaction
 
     internal StandbyState Standby => _standby.State;
 
-    /// <summary>Whether the following commands record the times of their revisions. This depends on the cluster version.</summary>
-    public bool RecordsTimes { get; set; }
+    /// <summary>Whether the following commands record the times of their revisions. Only entries of old logs do not.</summary>
+    public bool RecordsTimes { get; set; } = true;
 
     /// <summary>The revision as of the last applied command.</summary>
     public long Revision => _state.Revision;
@@ -90,14 +90,6 @@ public sealed class StoreTransaction
 
     /// <summary>The size of the uncommitted changes and of the values that responses hold, in bytes.</summary>
     public long PendingBytes => _arena.AllocatedBytes + _overlay.LoadedValueBytes;
-
-    /// <summary>The lowest cluster version whose members can read the store.</summary>
-    public uint ClusterVersionMin =>
-        Standby is { IsStopping: true } or { Report.Comparison: not null } ? Protocol.ClusterVersion.StandbyProgress
-        : Standby.CalculateSize() > 0 ? Protocol.ClusterVersion.Standby
-        : Quotas.Count > 0 ? Protocol.ClusterVersion.Quotas
-        : _state.SeparatesValues ? Protocol.ClusterVersion.SeparateValues
-        : Protocol.ClusterVersion.Initial;
 
     internal bool HasMovedVersions { get; private set; }
 
@@ -155,7 +147,7 @@ public sealed class StoreTransaction
     /// <summary>Switches to the latest format that all members of a cluster version can read. No response depends on the format.</summary>
     public void UpgradeFormat(uint clusterVersion)
     {
-        if (_state.SeparatesValues || clusterVersion < Protocol.ClusterVersion.SeparateValues)
+        if (_state.SeparatesValues || clusterVersion < FormerVersions.SeparateValues)
             return;
 
         _state = _state with { Format = StoreState.LatestFormat };

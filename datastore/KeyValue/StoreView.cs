@@ -254,6 +254,9 @@ public sealed class StoreView : IDisposable
     public StoreError? CheckRenewal(AuthIdentity renewer, long lease) =>
         Auth.IsEnabled ? LeaseAccess.CheckRenewal(Auth, renewer, Reader, lease) : null;
 
+    /// <summary>Returns the key of a node value in the ordered store.</summary>
+    public static byte[] KeyOfNodeValue(ReadOnlySpan<byte> name) => KeyLayout.NodeKey(name);
+
     /// <summary>Returns a value that was stored with <see cref="StoreTransaction.PutNodeValue"/>, or null.</summary>
     public byte[]? GetNodeValue(ReadOnlySpan<byte> name) => _committed.Ordered.Get(KeyLayout.NodeKey(name));
 

@@ -6,6 +6,7 @@ using Raft.Node.Inputs;
 using Raft.Node.Leadership;
 using Raft.Node.Leases;
 using Raft.Node.Membership;
+using Raft.Node.Migration;
 using Raft.Node.Ports;
 using Raft.Node.Requests;
 using Raft.Node.Snapshots;
@@ -85,7 +86,7 @@ internal sealed class EventLoop
             () => ClusterVersion);
         Reads = new ReadBarrier(options, Consensus, ports.Forwarder, Inbox, _intake);
         _leaderProbe = new LeaderProbe(options.Consensus, Consensus, ports.Forwarder);
-        Versions = new VersionAgreement(options, ports.Forwarder, Membership, Reads, Proposals, () => ClusterVersion);
+        Versions = new VersionAgreement(options, ports.Forwarder, Membership, Reads, Proposals, () => _applier.Record.ClusterVersion);
         _leaseExpiry = new LeaseExpiry(options, Consensus, Store, _clock, ports, Inbox, _halt, Space, _applier.Record.Last.Index);
         Leases = new LeaseRequests(options, ports.Forwarder, Inbox, Reads, _leaseExpiry, Store, _halt);
         LeaseHandover = new LeaseHandover(ports.Forwarder, Inbox, Reads, _leaseExpiry, _applier);
@@ -133,7 +134,7 @@ internal sealed class EventLoop
     public VersionAgreement Versions { get; }
 
     /// <inheritdoc cref="Node.ClusterVersion"/>
-    public uint ClusterVersion => _applier.Record.ClusterVersion;
+    public uint ClusterVersion => Math.Max(_applier.Record.ClusterVersion, Protocol.ClusterVersion.Oldest);
 
     public LeaseRequests Leases { get; }
 
@@ -387,7 +388,6 @@ internal sealed class EventLoop
         if (_reportedVersion == ClusterVersion)
             return;
         _reportedVersion = ClusterVersion;
-        Consensus.ReportsHealth = ClusterVersion >= Protocol.ClusterVersion.OriginsAndHealth;
         _ports.ClusterVersionApplied(ClusterVersion);
         Proposals.RetryHeld();
     }

@@ -6,7 +6,6 @@ using Raft.KeyValue.Ports;
 using Raft.Node.Applying;
 using Raft.Node.Membership;
 using Raft.Node.Ports;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Serving;
 
@@ -73,14 +72,7 @@ public static class InitialState
         directory.Set(members);
         directory.Write(transaction);
         var configuration = new Configuration([.. members.Select(member => new MemberId(member.ID))], []);
-
-        // A merge can remove the last range deletion at any time, so the source's version decides, and all members start at the same one.
-        var source = AppliedRecord.Read(store).ClusterVersion;
-        var files = source >= ClusterVersion.RangeDeletions || state.HasRangeDeletions ? ClusterVersion.RangeDeletions
-            : source >= ClusterVersion.Compression || state.Compresses ? ClusterVersion.Compression
-            : 0;
-        var version = Math.Max(files, transaction.ClusterVersionMin);
-        new AppliedRecord(Origin, configuration) { ClusterVersion = version }.Write(transaction);
+        new AppliedRecord(Origin, configuration).Write(transaction);
         store.Commit(transaction);
         await state.FlushAsync().ConfigureAwait(false);
     }

@@ -281,7 +281,7 @@ public sealed class Node
     public Task WaitForCompactionAsync() => _loop.HistoryCompaction.WaitAsync();
 
     /// <inheritdoc cref="StoreTransaction.ConvertStep"/>
-    public Task<KeyValue.Writing.ConversionStep?> ConvertStoreAsync() => _loop.Conversion.RunAsync();
+    public Task<KeyValue.Migration.ConversionStep?> ConvertStoreAsync() => _loop.Conversion.RunAsync();
 
     private async Task<T> ChangeAsync<T>(ForwardRequest request)
         where T : class => (T)(await _loop.Proposals.ProposeChangeAsync(request).ConfigureAwait(false)).Response!;

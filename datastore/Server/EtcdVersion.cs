@@ -7,7 +7,7 @@ internal sealed record EtcdVersion(Version Release)
 {
     public static EtcdVersion Latest { get; } = new(new Version(3, 7, 1));
 
-    /// <summary>The releases that a member can report. Raft 0.5.0 and earlier reported 3.5.30.</summary>
+    /// <summary>The releases that a member can report.</summary>
     public static IReadOnlyList<EtcdVersion> All { get; } = [new(new Version(3, 5, 30)), Latest];
 
     public string Server => Release.ToString();

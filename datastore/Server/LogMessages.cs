@@ -165,7 +165,7 @@ internal static partial class LogMessages
         "The data directory {Directory} belongs to the fenced cluster {ClusterId:x}; waiting for the pod and its volume to be replaced")]
     public static partial void Fenced(this ILogger logger, string directory, ulong clusterId);
 
-    [LoggerMessage(90, LogLevel.Information, "Migrating the data directory {Directory} of release 0.0.1")]
+    [LoggerMessage(90, LogLevel.Information, "Migrating the data directory {Directory}")]
     public static partial void Migrating(this ILogger logger, string directory);
 
     [LoggerMessage(91, LogLevel.Information, "Migrated the data directory")]

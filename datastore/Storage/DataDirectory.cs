@@ -3,9 +3,11 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
+using Raft.KeyValue.Migration;
 using Raft.Node.Ports;
 using Raft.Storage.Disk;
 using Raft.Storage.Log;
+using Raft.Storage.Migration;
 using Raft.Storage.Ordered;
 
 namespace Raft.Storage;
@@ -72,10 +74,10 @@ public sealed class DataDirectory : IDisposable
     public MemberIdentity? Identity { get; private set; }
 
     /// <summary>The cluster version that software must support to open this directory.</summary>
-    public uint ClusterVersion { get; private set; } = Protocol.ClusterVersion.Initial;
+    public uint ClusterVersion { get; private set; } = Protocol.ClusterVersion.Oldest;
 
-    /// <summary>Whether release 0.0.1 wrote the directory, so that <see cref="Migrate"/> is required.</summary>
-    public bool NeedsMigration => Identity is { DirectoryId: 0 };
+    /// <summary>Whether the cluster version is below the oldest supported one, so that <see cref="Migrate"/> is required.</summary>
+    public bool NeedsMigration => ClusterVersion < Protocol.ClusterVersion.Oldest;
 
     /// <summary>
     /// The directory's permissions in octal if they grant access to other users; otherwise null. Pre-existing directories and mounted
@@ -199,10 +201,18 @@ public sealed class DataDirectory : IDisposable
         ReadIdentity();
     }
 
-    /// <summary>Assigns the missing directory ID, in one atomic step. The log and the store need no conversion.</summary>
+    /// <summary>Returns a way to read the log and the store without changing them.</summary>
+    /// <exception cref="DataDirectoryException">The directory has no store.</exception>
+    public DirectoryRemains Inspect() => DirectoryRemains.OfLockedDirectory(Path);
+
+    /// <summary>
+    /// Locks out the releases that lack the oldest supported cluster version, and assigns the directory ID that release 0.0.1 omits, in one
+    /// atomic step. The log is migrated when it is opened, and the store when it applies that version.
+    /// </summary>
     public void Migrate()
     {
-        IdentityFile.Write(_root, RequireIdentity() with { DirectoryId = CreateId() });
+        var identity = RequireIdentity();
+        IdentityFile.Write(_root, identity.DirectoryId == 0 ? identity with { DirectoryId = CreateId() } : identity);
         ReadIdentity();
     }
 
@@ -236,11 +246,16 @@ public sealed class DataDirectory : IDisposable
     public (WriteAheadLog Log, RecoveredLog Recovered) OpenLog(LogOptions options)
     {
         var disk = new RealDisk(PathOf(LogName));
-        return disk.List().Contains(LostEntriesName)
-            ? throw new DataDirectoryException(
+        if (disk.List().Contains(LostEntriesName))
+        {
+            throw new DataDirectoryException(
                 DataDirectoryProblem.Corrupt,
-                $"An earlier start has recorded in '{disk.Describe(LostEntriesName)}' that the log has lost acknowledged entries.")
-            : WriteAheadLog.Open(disk, options, LogIdentityOf(RequireIdentity()));
+                $"An earlier start has recorded in '{disk.Describe(LostEntriesName)}' that the log has lost acknowledged entries.");
+        }
+
+        var identity = LogIdentityOf(RequireIdentity());
+        FormerSegments.Migrate(disk, options, identity);
+        return WriteAheadLog.Open(disk, options, identity);
     }
 
     /// <summary>Keeps the log from being opened again, because its member must not vote without the entries that it has lost.</summary>
@@ -279,7 +294,7 @@ public sealed class DataDirectory : IDisposable
         if (names.Contains(IdentityFile.Name))
         {
             var document = IdentityFile.Read(_root);
-            (Identity, ClusterVersion) = (document.Identity, document.ClusterVersion ?? Protocol.ClusterVersion.Initial);
+            (Identity, ClusterVersion) = (document.Identity, document.ClusterVersion ?? FormerVersions.Unrecorded);
             foreach (var name in new[] { LogName, StoreName })
             {
                 if (!Directory.Exists(PathOf(name)))

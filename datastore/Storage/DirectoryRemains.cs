@@ -3,6 +3,8 @@
 using Raft.Consensus;
 using Raft.Storage.Disk;
 using Raft.Storage.Log;
+using Raft.Storage.Ordered;
+using Raft.Storage.Rocks;
 
 namespace Raft.Storage;
 
@@ -51,6 +53,23 @@ public sealed class DirectoryRemains : IDisposable
         }
     }
 
+    /// <summary>Returns the value of a key in the store's files, or null.</summary>
+    /// <exception cref="StoreException">The store cannot be read.</exception>
+    public byte[]? ReadStored(byte[] key)
+    {
+        try
+        {
+            using var settings = new RocksSettings(StoreOptions.Frugal);
+            using var database = RocksDatabase.Open(DatabasePath, settings.Keys, settings.Values, isReadOnly: true);
+            using var value = database.Get(snapshot: null, database.DefaultFamily, key, fillsCache: false);
+            return value.Exists ? value.Span.ToArray() : null;
+        }
+        catch (RocksException error)
+        {
+            throw new StoreException($"Cannot read the store in '{DatabasePath}': {error.Message}", error);
+        }
+    }
+
     /// <summary>Returns the name of the manifest, which lists the table files of the database.</summary>
     public string FindManifest() => FindCurrent(DatabasePath, Directory.GetFiles(DatabasePath, "MANIFEST-*"), "manifest");
 
@@ -58,6 +77,14 @@ public sealed class DirectoryRemains : IDisposable
     public LogSalvage OpenLog(EntryId applied) => new(new ReadOnlyDisk(Locate(DataDirectory.LogName)), applied, _warn);
 
     public void Dispose() => _locks.ForEach(static file => file.Dispose());
+
+    /// <summary>Like <see cref="Open"/>, for a directory that this process has locked.</summary>
+    internal static DirectoryRemains OfLockedDirectory(string path)
+    {
+        var remains = new DirectoryRemains(path, warn: static _ => { });
+        remains.DatabasePath = remains.FindDatabase();
+        return remains;
+    }
 
     /// <summary>Takes shared locks, which need no write access. A member uses flock, as opening does, and RocksDB uses fcntl.</summary>
     private void Lock(string path)

@@ -43,11 +43,12 @@ public sealed record InitialMember(ulong Id, string Name, IReadOnlyList<string> 
 internal static class IdentityFile
 {
     public const string Name = "identity";
-    /// <summary>Format 2 adds the cluster version. Release 0.1.0 refuses it, so it is used only after a rise.</summary>
+
+    /// <summary>Format 1 lacks the cluster version.</summary>
     private const int Version = 2;
 
-    public static void Write(IDisk disk, MemberIdentity identity, uint? clusterVersion = null) => ChecksummedFile.Write(
-        disk, Name, new(clusterVersion is null ? 1 : Version, identity, clusterVersion), StateJson.Default.IdentityDocument);
+    public static void Write(IDisk disk, MemberIdentity identity, uint clusterVersion = ClusterVersion.Oldest) =>
+        ChecksummedFile.Write(disk, Name, new(Version, identity, clusterVersion), StateJson.Default.IdentityDocument);
 
     /// <exception cref="DataDirectoryException">The file is damaged.</exception>
     /// <exception cref="NewerDataException">The directory needs a newer version of this software.</exception>

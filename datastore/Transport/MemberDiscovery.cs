@@ -5,7 +5,7 @@ using Raft.Transport.Connections;
 
 namespace Raft.Transport;
 
-/// <summary>Fetches the member list from running members. Used by a member that does not belong to a cluster yet.</summary>
+/// <summary>Asks running members about their cluster. Used by a member that does not take part in one yet.</summary>
 public static class MemberDiscovery
 {
     /// <summary>Queries the URLs in order and returns the first successful response.</summary>
@@ -30,14 +30,25 @@ public static class MemberDiscovery
     }
 
     /// <summary>Queries all URLs concurrently and returns the successful responses.</summary>
-    public static async Task<IReadOnlyList<(string Url, ClusterMembers Members)>> QueryAllAsync(
-        IReadOnlyList<string> urls, PeerOptions options, CancellationToken cancellation)
+    public static Task<IReadOnlyList<(string Url, ClusterMembers Members)>> QueryAllAsync(
+        IReadOnlyList<string> urls, PeerOptions options, CancellationToken cancellation) =>
+        AskAllAsync<ClusterMembers>(
+            urls, async url => await PeerDialer.DiscoverAsync(url, options, cancellation).ConfigureAwait(false), cancellation);
+
+    /// <summary>Returns the versions of those members of <see cref="PeerOptions.ClusterId"/> that respond.</summary>
+    public static Task<IReadOnlyList<(string Url, VersionRange Versions)>> QueryVersionsAsync(
+        IReadOnlyList<string> urls, PeerOptions options, CancellationToken cancellation) =>
+        AskAllAsync(urls, url => PeerDialer.AskVersionsAsync(url, options, cancellation), cancellation);
+
+    private static async Task<IReadOnlyList<(string Url, T Response)>> AskAllAsync<T>(
+        IReadOnlyList<string> urls, Func<string, Task<T?>> ask, CancellationToken cancellation)
+        where T : class
     {
         var responses = await Task.WhenAll(urls.Select(async url =>
         {
             try
             {
-                return await PeerDialer.DiscoverAsync(url, options, cancellation).ConfigureAwait(false);
+                return await ask(url).ConfigureAwait(false);
             }
             catch (Exception) when (!cancellation.IsCancellationRequested)
             {

@@ -18,7 +18,7 @@ public sealed record PeerOptions
     public string SoftwareVersion { get; init; } = "";
 
     /// <summary>Returns the current cluster version. Peers that do not support it are rejected.</summary>
-    public Func<uint> GetClusterVersion { get; init; } = static () => Protocol.ClusterVersion.Initial;
+    public Func<uint> GetClusterVersion { get; init; } = static () => Protocol.ClusterVersion.Oldest;
 
     /// <summary>Random ID of this member's data directory.</summary>
     public ulong DirectoryId { get; init; }

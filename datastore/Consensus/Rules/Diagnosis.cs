@@ -70,8 +70,8 @@ internal static class Diagnosis
         _ => Ailment.None,
     };
 
-    /// <summary>Returns the report for a heartbeat, or null if some members would not understand it.</summary>
-    public static HealthReport? Report(RaftState raft, Progress? follower = null) => !raft.ReportsHealth ? null : new(
+    /// <summary>Returns the report for a heartbeat.</summary>
+    public static HealthReport Report(RaftState raft, Progress? follower = null) => new(
         Of(raft), IsWriting: IsBusy(raft), raft.CommitIndex, raft.LastApplied, raft.Health.CommitDelay,
         IsSendingSnapshot: follower is { State: ReplicationState.Snapshot, FailedSnapshots: 0 },
         Room: (raft.Role == Role.Leader ? raft.Health.QuorumRoom : null) ?? raft.Health.Room, raft.Health.SuspectsLinks);
@@ -134,8 +134,7 @@ internal static class Diagnosis
     public static void MeasureRoom(RaftState raft, LeaderState leader) => raft.Health.QuorumRoom = FindRoom(raft, leader, static _ => 0);
 
     /// <summary>
-    /// Finds the room that a quorum of the active voters has. Until a member has reported, it is assumed to be like this one, unless it
-    /// cannot report: a full leader must not stop members of an earlier version.
+    /// Finds the room that a quorum of the active voters has. Until a member has reported, it is assumed to be like this one.
     /// </summary>
     /// <param name="getBytesAfter">Returns the space that the entries after an index will take.</param>
     public static long FindRoom(RaftState raft, LeaderState leader, Func<LogIndex, long> getBytesAfter)
@@ -145,7 +144,7 @@ internal static class Diagnosis
             .Where(member => member.IsVoter && (member.Id == raft.Id || member.IsActive))
             .Select(member => member.Id == raft.Id ? own
                 : member.Health is { } report ? report.Room - getBytesAfter(report.Applied)
-                : raft.ReportsHealth ? own : long.MaxValue)
+                : own)
             .OrderDescending()
             .Take(raft.Rules.QuorumSize(raft.Configuration.Voters.Count))
             .LastOrDefault(long.MaxValue);

@@ -32,7 +32,7 @@ internal static class Resignation
     /// <summary>Prefers the longest log, because a leader that is cut off cannot bring its successor up to date.</summary>
     private static Progress? FindSuccessor(RaftState raft, LeaderState leader) => leader.Members
         .Where(member => member.Id != raft.Id && member.IsFit && member.Match >= raft.CommitIndex)
-        .Where(member => member.Health is not null || !raft.ReportsHealth) // until its first report, a member may be just as sick
+        .Where(member => member.Health is not null) // until its first report, a member may be just as sick
         .Where(member => Diagnosis.Of(raft) switch
         {
             Ailment.SlowDisk => member.Ailment == Ailment.None,

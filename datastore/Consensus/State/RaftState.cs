@@ -100,9 +100,6 @@ internal sealed class RaftState
 
     public HealthState Health { get; } = new();
 
-    /// <inheritdoc cref="ConsensusModule.ReportsHealth"/>
-    public bool ReportsHealth { get; set; }
-
     // ---- Volatile state on candidates ----
 
     /// <summary>The responses in the current pre-vote or election, by voter. The value is true if the vote was granted.</summary>

@@ -107,7 +107,7 @@ public sealed class AuthState
         : AuthError.PermissionDenied;
 
     /// <summary>Whether the caller's stamp is that of a former password. A login that is newer than this state does not count.</summary>
-    public bool HasOldPassword(AuthIdentity identity) =>
+    private bool HasOldPassword(AuthIdentity identity) =>
         identity.PasswordStamp != 0 && identity.AuthRevision < Revision && identity.PasswordStamp != FindPasswordStamp(identity.User);
 
     /// <summary>Whether a user and all of its roles are the same as in an earlier state. Each change replaces its record.</summary>

@@ -24,8 +24,8 @@ namespace Raft.KeyValue.Layout;
 ///   l  lease                                     time to live of each lease, and a lower bound for its keys
 ///   L  lease, user key                           keys that are attached to a lease
 ///   u  u or r, name                              users and roles
-///   q  prefix                                    quotas and their counters, since cluster version 5
-///   t  inverted revision                         the times of the revisions, newest first, since cluster version 6
+///   q  prefix                                    quotas and their counters
+///   t  inverted revision                         the times of the revisions, newest first
 /// </code>
 /// <para>
 /// Current versions are separate from the history. Reading a key is therefore a single lookup, which a Bloom filter answers for missing
@@ -84,7 +84,7 @@ internal static class KeyLayout
     /// <summary>The key that stores the target version while a downgrade is enabled.</summary>
     public static readonly ReadOnlyMemory<byte> Downgrade = "mdowngrade"u8.ToArray();
 
-    /// <summary>The key of the state of a standby or of a frozen source, since cluster version 8.</summary>
+    /// <summary>The key of the state of a standby or of a frozen source.</summary>
     public static readonly ReadOnlyMemory<byte> Standby = "mstandby"u8.ToArray();
 
     /// <summary>The key prefix for users. It is followed by the user name.</summary>

@@ -31,7 +31,7 @@ internal readonly record struct StoreState(
     /// <summary>The format version of <see cref="KeyLayout"/> and all records. Increment it with each incompatible change.</summary>
     public const byte LatestFormat = 5;
 
-    /// <summary>The format of an empty store. Members of cluster version 2 can read it.</summary>
+    /// <summary>The format of a store without this record. The first record of a cluster replaces it.</summary>
     public const byte InitialFormat = 4;
 
     /// <summary>Every record of format 3 is also valid in format 4, so the next write of this record completes the migration.</summary>

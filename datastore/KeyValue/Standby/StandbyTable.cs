@@ -29,7 +29,7 @@ internal sealed class StandbyTable(Overlay overlay, StandbyState state)
         Set(next);
     }
 
-    /// <summary>Clusters that have never been a standby store no record, so that earlier releases can read their backups.</summary>
+    /// <summary>Clusters that have never been a standby store no record.</summary>
     public void Set(StandbyState next)
     {
         if (next.CalculateSize() > 0)

@@ -53,7 +53,7 @@ internal sealed class Overlay : IStateReader
     public bool IsEmpty => _writes.Count == 0;
 
     /// <summary>Whether <see cref="DeleteRange"/> may be used. No released member may meet a range deletion.</summary>
-    public bool WritesRanges { get; set; }
+    public bool WritesRanges { get; set; } = true;
 
     /// <summary>The range deletions. They are applied before all other writes.</summary>
     public List<OrderedWrite> Ranges { get; } = [];

@@ -4,6 +4,7 @@ using System.Buffers.Binary;
 using Google.Protobuf;
 using Raft.Consensus;
 using Raft.KeyValue;
+using Raft.KeyValue.Migration;
 using Raft.Serving;
 using Configuration = Raft.Consensus.Configuration;
 using WireConfiguration = Raft.Protocol.V1.ConfigurationRecord;
@@ -23,10 +24,10 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
     /// <summary>The record of an empty store.</summary>
     public static AppliedRecord None { get; } = new(EntryId.Zero, Configuration.Empty);
 
-    /// <summary>The cluster version as of this entry. A restore lowers it to the version of the newest file format.</summary>
-    public uint ClusterVersion { get; init; } = Protocol.ClusterVersion.Initial;
+    /// <summary>The cluster version as of this entry. In a migrated store, it is below the oldest one until the next raise.</summary>
+    public uint ClusterVersion { get; init; } = Protocol.ClusterVersion.Oldest;
 
-    private static ReadOnlySpan<byte> Key => "applied"u8;
+    public static ReadOnlySpan<byte> Key => "applied"u8;
 
     public static AppliedRecord Read(ConcurrentStore store)
     {
@@ -51,9 +52,7 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
 
     private byte[] Encode()
     {
-        var configuration = new WireConfiguration();
-        if (ClusterVersion > Protocol.ClusterVersion.Initial)
-            configuration.ClusterVersion = ClusterVersion;
+        var configuration = new WireConfiguration { ClusterVersion = ClusterVersion };
         configuration.Voters.AddRange(Configuration.Voters.Select(voter => voter.Value));
         configuration.Learners.AddRange(Configuration.Learners.Select(learner => learner.Value));
         var bytes = new byte[HeaderBytes + configuration.CalculateSize()];
@@ -63,7 +62,7 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
         return bytes;
     }
 
-    private static AppliedRecord Decode(byte[] bytes)
+    public static AppliedRecord Decode(byte[] bytes)
     {
         Invariant.Holds(bytes.Length >= HeaderBytes, $"the applied record must have at least {HeaderBytes} bytes, got {bytes.Length}");
         var configuration = WireConfiguration.Parser.ParseFrom(bytes.AsSpan(HeaderBytes));
@@ -75,7 +74,7 @@ internal sealed record AppliedRecord(EntryId Last, Configuration Configuration)
                 [.. configuration.Voters.Select(voter => new MemberId(voter))],
                 [.. configuration.Learners.Select(learner => new MemberId(learner))]))
         {
-            ClusterVersion = Math.Max(configuration.ClusterVersion, Protocol.ClusterVersion.Initial),
+            ClusterVersion = Math.Max(configuration.ClusterVersion, FormerVersions.Unrecorded),
         };
     }
 }

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Raft.Consensus;
 using Raft.KeyValue;
 using Raft.KeyValue.Leases;
+using Raft.KeyValue.Migration;
 using Raft.Node.Membership;
 using Raft.Node.Requests;
 using Raft.Protocol;
@@ -44,7 +45,7 @@ internal sealed class Applier
     public AppliedRecord Record
     {
         get;
-        private set => (field, _store.WritesRanges) = (value, value.ClusterVersion >= ClusterVersion.RangeDeletions);
+        private set => (field, _store.WritesRanges) = (value, value.ClusterVersion >= FormerVersions.RangeDeletions);
     }
 
     /// <summary>Reloads the state after a snapshot has replaced the store's contents.</summary>
@@ -150,7 +151,7 @@ internal sealed class Applier
 
     private static CommandResult Apply(StoreTransaction transaction, Command command, AppliedRecord before)
     {
-        transaction.RecordsTimes = before.ClusterVersion >= ClusterVersion.RevisionTimes;
+        transaction.RecordsTimes = before.ClusterVersion >= FormerVersions.RevisionTimes;
         return transaction.Apply(command);
     }
 

@@ -5,7 +5,6 @@ using Raft.Node.Applying;
 using Raft.Node.Inputs;
 using Raft.Node.Ports;
 using Raft.Node.Requests;
-using Raft.Protocol;
 using Raft.Protocol.V1;
 
 namespace Raft.Node.Leases;
@@ -26,7 +25,7 @@ internal sealed class LeaseHandover(IForwarder forwarder, Inbox inbox, ReadBarri
     /// <summary>Sends the ages of the leases to the new leader. Call it in the event loop. The task never fails.</summary>
     public async Task SendAsync(MemberId successor)
     {
-        if (expiry.IsRunning || applier.Record.ClusterVersion < ClusterVersion.LeaseAges)
+        if (expiry.IsRunning)
             return;
 
         var (term, applied) = (expiry.LastTerm.Value, applier.Record.Last.Index.Value);

@@ -17,7 +17,7 @@ namespace Raft.Node.Membership;
 /// </summary>
 internal sealed class MemberDirectory
 {
-    private static ReadOnlySpan<byte> MembersKey => "members"u8;
+    public static ReadOnlySpan<byte> MembersKey => "members"u8;
 
     private static ReadOnlySpan<byte> RemovedKey => "removed"u8;
 

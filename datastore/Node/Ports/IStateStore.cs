@@ -33,12 +33,6 @@ public interface IStateStore : IOrderedStore
     /// <returns>A slow operation that makes the replacement durable. It must run before the next write.</returns>
     Action SwitchTo(IReceivedSnapshot snapshot);
 
-    /// <summary>Whether the store compresses large values. Once it contains compressed ones, it does so for good.</summary>
-    bool Compresses => false;
-
-    /// <summary>Whether the store's files may contain range deletions.</summary>
-    bool HasRangeDeletions => false;
-
     /// <summary>The size of the store and of its live data, in uncompressed bytes (<c>dbSize</c> and <c>dbSizeInUse</c> in etcd).</summary>
     (long Total, long InUse) SizeBytes { get; }
 }

@@ -17,11 +17,10 @@ internal sealed class ForwardedProposals(ConsensusOptions options, IForwarder fo
     private ulong? _lastNumber;
     private Term _appliedTerm;
 
-    /// <param name="namesOrigin">Whether all members understand <see cref="Command.Origin"/>.</param>
-    public void Send(PendingProposal proposal, MemberId leader, Term term, bool namesOrigin)
+    public void Send(PendingProposal proposal, MemberId leader, Term term)
     {
         proposal.IsSentToLeader = true;
-        if (namesOrigin && proposal.Command is not null)
+        if (proposal.Command is not null)
         {
             // A random start keeps the numbers unique if the member restarts within a term.
             _lastNumber = (_lastNumber ?? ((ulong)options.Random(int.MaxValue) << 32) | (uint)options.Random(int.MaxValue)) + 1;

@@ -40,7 +40,7 @@ internal sealed class PendingProposal(
     /// <summary>Whether the proposal was forwarded to the leader, which may have appended it.</summary>
     public bool IsSentToLeader { get; set; }
 
-    /// <summary>Identifies the latest attempt to forward the command. Null below cluster version 4.</summary>
+    /// <summary>Identifies the latest attempt to forward the command.</summary>
     public CommandOrigin? Origin { get; set; }
 
     /// <summary>Whether the leader may still respond to the latest attempt. Set only if there is an <see cref="Origin"/>.</summary>

@@ -7,7 +7,6 @@ using Raft.KeyValue.Requests;
 using Raft.Node.Inputs;
 using Raft.Node.Membership;
 using Raft.Node.Ports;
-using Raft.Protocol;
 using Raft.Protocol.V1;
 
 namespace Raft.Node.Requests;
@@ -139,8 +138,8 @@ internal sealed class Proposals
 
         if (proposal.IsAbandoned) // it could otherwise overwrite what the client has written since
             proposal.Reject(NodeError.Abandoned, isDefiniteError: true);
-        else if (proposal.Command?.Origin is { } origin && (origin.Term != _consensus.Term.Value || !NamesOrigins))
-            proposal.Reject(NodeError.NotLeader, isDefiniteError: true); // the follower may be ahead in applying the version, and retries
+        else if (proposal.Command?.Origin is { } origin && origin.Term != _consensus.Term.Value)
+            proposal.Reject(NodeError.NotLeader, isDefiniteError: true);
         else if (proposal.AwaitsVersion && !IsUnderstoodByAll(proposal))
             _queue.Hold(proposal, NodeError.ClusterVersionTooLow);
         else if (!IsUnderstoodByAll(proposal)) // followers check too, because an older leader cannot recognize a new field
@@ -150,12 +149,10 @@ internal sealed class Proposals
         else if (proposal.IsFromPeer || proposal.AcceptedBy is not null)
             proposal.Reject(NodeError.NotLeader, isDefiniteError: true);
         else if (_consensus.Leader != MemberId.None)
-            _forwarded.Send(proposal, _consensus.Leader, _consensus.Term, NamesOrigins);
+            _forwarded.Send(proposal, _consensus.Leader, _consensus.Term);
         else
             _queue.Hold(proposal, NodeError.NoLeader);
     }
-
-    private bool NamesOrigins => _getVersion() >= ClusterVersion.OriginsAndHealth;
 
     private bool IsUnderstoodByAll(PendingProposal proposal) => proposal.AcceptedBy is { } accepted
         ? _consensus.Status.Configuration.Members.All(accepted.Contains)

@@ -70,7 +70,7 @@ internal sealed class SpaceGate(NodeOptions options, ConsensusModule consensus, 
     public void Publish()
     {
         // A follower serves requests before the leader's first report. Until then, it assumes that the others are like itself.
-        Volatile.Write(ref _storedBytesMax, GetLimit(consensus.QuorumRoom ?? (consensus.ReportsHealth ? consensus.Room : long.MaxValue)));
+        Volatile.Write(ref _storedBytesMax, GetLimit(consensus.QuorumRoom ?? consensus.Room));
         _isFull = consensus.QuorumRoom <= 0;
     }
 
@@ -89,8 +89,8 @@ internal sealed class SpaceGate(NodeOptions options, ConsensusModule consensus, 
     }
 
     /// <summary>
-    /// Measures a forwarded command, and returns null if it is too large. The leader does that itself, because members of release 0.3.0
-    /// send no cost. Safe to call from any thread.
+    /// Measures a forwarded command, and returns null if it is too large. The leader does that itself, because followers send no
+    /// cost. Safe to call from any thread.
     /// </summary>
     public WriteCost? Measure(Command command)
     {

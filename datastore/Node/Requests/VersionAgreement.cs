@@ -13,27 +13,30 @@ namespace Raft.Node.Requests;
 /// <remarks>
 /// The leader asks the members each time instead of recording their versions, because a member can be rolled back while it is down.
 /// </remarks>
+/// <param name="getRecorded">Returns the version in the store, which is below the oldest one after a migration.</param>
 internal sealed class VersionAgreement(
-    NodeOptions options, IForwarder peers, MembershipView membership, ReadBarrier reads, Proposals proposals, Func<uint> getVersion)
+    NodeOptions options, IForwarder peers, MembershipView membership, ReadBarrier reads, Proposals proposals, Func<uint> getRecorded)
 {
     /// <summary>The highest cluster version that this member accepts.</summary>
-    public uint Accepted => options.HoldsClusterVersion ? getVersion() : options.VersionRules.Supported;
+    public uint Accepted => options.HoldsClusterVersion ? Current : options.VersionRules.Supported;
+
+    private uint Current => Math.Max(getRecorded(), Protocol.ClusterVersion.Oldest);
 
     /// <inheritdoc cref="Node.RaiseClusterVersionAsync"/>
     public async Task<uint> RaiseAsync(CancellationToken cancellation)
     {
-        if (Accepted <= getVersion())
-            return getVersion();
+        if (Accepted <= getRecorded())
+            return Current;
 
         var (agreed, members) = await AgreeAsync(cancellation).ConfigureAwait(false);
-        if (agreed > getVersion())
+        if (agreed > getRecorded())
             await proposals.ProposeVersionAsync(agreed, members).ConfigureAwait(false);
-        return getVersion();
+        return Current;
     }
 
     /// <summary>Whether a command needs a higher version, which the leader may be about to set, as in a new cluster.</summary>
     public bool MayAwaitRaise(Command command) =>
-        options.RaisesClusterVersion && Accepted > getVersion() && !options.VersionRules.CanPropose(command, getVersion());
+        options.RaisesClusterVersion && Accepted > Current && !options.VersionRules.CanPropose(command, Current);
 
     /// <summary>Lets a command wait for its version if all members accept that. Otherwise, the command is rejected at once.</summary>
     public async Task<CommandResult> ProposeAfterRaiseAsync(Command command, WriteCost? cost, ICaller? caller)
@@ -63,7 +66,7 @@ internal sealed class VersionAgreement(
         }
         catch (Exception error) when (error is ForwardingException or RequestRejectedException)
         {
-            return getVersion(); // the member is down, or too old to know the request
+            return Current; // the member is down
         }
     }
 }

@@ -49,7 +49,7 @@ internal static class ClientCommand
     {
         _ when problem.DescribeConnection() is { } cause =>
             $"{cause} (check that the members are running, and --endpoints and the TLS flags)",
-        { StatusCode: StatusCode.Unimplemented } => "the member is etcd, or older than release 0.3.0",
+        { StatusCode: StatusCode.Unimplemented } => "the member is etcd, which lacks this command",
         _ => problem.Status.Detail,
     };
 

@@ -159,13 +159,6 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
         var call = Call.Of(context);
         var identity = call.Login is { } login ? login.Identify(member.Node.Store.Auth) : await IdentifyAsync(member, context);
         call.Caller.User = identity?.User;
-        if (member.Node.ClusterVersion < ClusterVersion.PasswordStamps && identity is not null)
-        {
-            // Other members may not know stamps, so only this one can refuse the signed token of a former password.
-            RpcErrors.ThrowIfError(member.Node.Store.Auth.HasOldPassword(identity) ? AuthError.OldRevision : null);
-            identity.ClearPasswordStamp();
-        }
-
         if (gate.Admits(auth: null, context))
         {
             return identity;

@@ -32,7 +32,7 @@ internal static class HealthEndpoints
         endpoints.MapChecks("/readyz", checks.ReadinessChecks);
 
         // Serve this check only at /readyz/follows_leader. It is left out of the aggregate /readyz, because etcd has no such check.
-        // With ?voter, it also fails on a learner. Earlier releases ignore the parameter, so one probe fits all images.
+        // With ?voter, it also fails on a learner.
         endpoints.MapGet("/readyz/follows_leader", (HttpContext context) => RespondAsync(
             context, context.Request.Query.ContainsKey("voter") ? [checks.FollowsLeader, checks.NonLearner] : [checks.FollowsLeader], []));
 

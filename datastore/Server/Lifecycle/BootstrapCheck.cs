@@ -3,6 +3,7 @@
 using Raft.Consensus;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Migration;
 using Raft.Server.Options;
 using Raft.Storage;
 using Raft.Transport;
@@ -29,13 +30,22 @@ internal static class BootstrapCheck
     /// Asks the other initial members whether this member has been started before. Members that do not respond are ignored: one member has
     /// to be the first to start, and a cluster can be created while a minority is down.
     /// </summary>
-    /// <exception cref="CannotStartException">The member was started before.</exception>
+    /// <exception cref="CannotStartException">The member was started before, or the others run an older cluster version.</exception>
     public static async Task EnsureFirstStartAsync(
         MemberIdentity identity, ServerOptions options, PeerOptions peers, CancellationToken cancellation)
     {
         var others = options.InitialCluster.Where(member => member.Name != options.Name).ToList();
-        var responses = await MemberDiscovery.QueryAllAsync(
-            [.. others.Select(other => other.PeerUrl)], peers with { ConnectTimeout = ConnectTimeout }, cancellation);
+        var urls = others.ConvertAll(other => other.PeerUrl);
+        peers = peers with { ConnectTimeout = ConnectTimeout };
+        var olderPeer = OlderPeers.FindAsync(identity.ClusterId, urls, peers, cancellation);
+        var responses = await MemberDiscovery.QueryAllAsync(urls, peers, cancellation);
+        if (await olderPeer is { } older)
+        {
+            // The initial state of that member has an earlier format, so the same entries would give the two different data.
+            throw new CannotStartException(
+                $"This member cannot form the cluster, because {older}. Start it with the release of that member, and upgrade afterwards.");
+        }
+
         foreach (var (url, response) in responses.Where(peer => peer.Members.ClusterId == identity.ClusterId))
         {
             if (FindProblem(identity.MemberId, response) is { } problem)

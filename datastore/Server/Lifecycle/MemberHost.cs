@@ -5,6 +5,7 @@ using Raft.Node;
 using Raft.Protocol.V1;
 using Raft.Server.Auditing;
 using Raft.Server.Limits;
+using Raft.Server.Migration;
 using Raft.Server.Options;
 using Raft.Server.Rpc;
 using Raft.Server.Tls;
@@ -105,6 +106,7 @@ internal sealed class MemberHost(
 
         if (_directory.NeedsMigration)
         {
+            await MigrationCheck.RunAsync(_directory, options, CreatePeerOptions(), cancellation);
             _logger.Migrating(_directory.Path);
             _directory.Migrate();
             _logger.Migrated();

@@ -74,16 +74,6 @@ internal static class MemberStart
             ClusterVersionApplied = version =>
             {
                 directory.RaiseClusterVersion(version);
-                if (version >= Protocol.ClusterVersion.Compression)
-                {
-                    store.StartCompressing();
-                }
-
-                if (version >= Protocol.ClusterVersion.SegmentNames)
-                {
-                    log.UseCurrentNames();
-                }
-
                 logger.ClusterVersionApplied(directory.ClusterVersion, Protocol.ClusterVersion.Latest);
             },
         };

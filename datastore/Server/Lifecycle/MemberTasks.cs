@@ -2,6 +2,7 @@
 
 using System.Threading.Channels;
 using Raft.Server.BackgroundTasks;
+using Raft.Server.Migration;
 using Raft.Server.Options;
 using Raft.Storage;
 

@@ -89,7 +89,7 @@ internal sealed class AuthService(
 
             var token = _simpleTokens.Issue(auth, request.Name);
             var grant = new TokenGrant { User = request.Name, TokenHash = TokenTable.HashOf(token), AuthRevision = auth.Revision };
-            if (member.Node.ClusterVersion >= ClusterVersion.PasswordStamps && verified is { } stamp)
+            if (verified is { } stamp)
             {
                 grant.PasswordStamp = stamp;
             }

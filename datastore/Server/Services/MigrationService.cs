@@ -12,7 +12,7 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Services;
 
 /// <summary>Implements raft.v1.Migration. The state machine checks the caller's permissions.</summary>
-internal sealed class MigrationService(MemberHost host, Proposer proposer) : Migration.MigrationBase
+internal sealed class MigrationService(MemberHost host, Proposer proposer) : Protocol.V1.Migration.MigrationBase
 {
     public override async Task<CompactionResponse> RaiseRevision(RaiseRevisionRequest request, ServerCallContext context)
     {

@@ -18,8 +18,8 @@ internal static class ServerReflection
         KV.Descriptor, Watch.Descriptor, Lease.Descriptor, Cluster.Descriptor, Maintenance.Descriptor, Auth.Descriptor,
         Protocol.Etcd.Locks.Lock.Descriptor, Election.Descriptor, Sessions.Descriptor, MemberStatus.Descriptor,
         Grpc.Health.V1.Health.Descriptor, Grpc.Reflection.V1Alpha.ServerReflection.Descriptor,
-        Grpc.Reflection.V1.ServerReflection.Descriptor, Archive.Descriptor, Migration.Descriptor, Passwords.Descriptor, Tenants.Descriptor,
-        Revisions.Descriptor, Standby.Descriptor,
+        Grpc.Reflection.V1.ServerReflection.Descriptor, Archive.Descriptor, Protocol.V1.Migration.Descriptor,
+        Passwords.Descriptor, Tenants.Descriptor, Revisions.Descriptor, Standby.Descriptor,
     ];
 
     public static void AddReflection(this IServiceCollection services)

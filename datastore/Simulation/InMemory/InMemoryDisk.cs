@@ -26,7 +26,7 @@ public sealed class InMemoryDisk : IDisk
     public Action OnSync { get; set; } = static () => { };
 
     /// <summary>Called before each deletion. Other operations can run during the call.</summary>
-    public Action OnDelete { get; set; } = static () => { };
+    public Action<string> OnDelete { get; set; } = static _ => { };
 
     /// <summary>The total disk capacity, in bytes.</summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
@@ -84,7 +84,7 @@ public sealed class InMemoryDisk : IDisk
 
     public void Delete(string name)
     {
-        OnDelete();
+        OnDelete(name);
         lock (_lock)
         {
             CountChange();

@@ -166,7 +166,6 @@ internal sealed record RunSettings
                 GarbageBytes = Shrink(StoreSizes.GarbageBytes, 1, 500),
                 SweepRunLength = Shrink(StoreSizes.SweepRunLength, 1, 5),
                 CompactionStepBytes = Shrink(StoreSizes.CompactionStepBytes, 1, 100),
-                ConversionStepBytes = Shrink(StoreSizes.ConversionStepBytes, 1, 1_000),
                 ScannedKeysMax = Shrink(StoreSizes.ScannedKeysMax, 0, 2),
                 RunKeys = Shrink(StoreSizes.RunKeys, 1, 3),
                 RefinementKeys = Shrink(StoreSizes.RefinementKeys, 1, 5),

@@ -21,11 +21,11 @@ internal static class LogFormat
     public const int EntryHeaderBytes = 1 + 8 + 8 + 1 + 4;
     public const int EntryIdBytes = 1 + 8 + 8;
 
-    /// <summary>The suffix before cluster version 9. Jobs that clean up logs delete such files.</summary>
-    public const string SegmentSuffix = ".log";
+    /// <summary>The last of these files always has zeros after its frames.</summary>
+    public const string SegmentSuffix = ".wal";
 
-    /// <summary>The suffix from cluster version 9 on. The last of these files always has zeros after its frames.</summary>
-    public const string CurrentSuffix = ".wal";
+    /// <summary>The suffix before cluster version 9. Such files are only read: by a salvage, and before they are renamed.</summary>
+    public const string FormerSuffix = ".log";
 
     /// <summary>An empty file names the last segment. Without this mark, a log that has lost that segment would look whole.</summary>
     public const string MarkPrefix = "last-";
@@ -40,7 +40,7 @@ internal static class LogFormat
 
     /// <summary>Parses the segment number from a file name. Returns null if the file is not a segment.</summary>
     public static ulong? SegmentNumber(string name) =>
-        name.Length > 16 && name[16..] is SegmentSuffix or CurrentSuffix
+        name.Length > 16 && name[16..] is SegmentSuffix or FormerSuffix
         && ulong.TryParse(name.AsSpan(0, 16), System.Globalization.NumberStyles.AllowHexSpecifier, null, out var number)
         && name == SegmentName(number, name[16..])
             ? number
@@ -52,9 +52,9 @@ internal static class LogFormat
     public static ulong? MarkedNumber(string name) =>
         name.StartsWith(MarkPrefix, StringComparison.Ordinal) ? ParseNumber(name[MarkPrefix.Length..]) : null;
 
-    public static bool HasFormerName(string segment) => segment.EndsWith(SegmentSuffix, StringComparison.Ordinal);
+    public static bool HasFormerName(string segment) => segment.EndsWith(FormerSuffix, StringComparison.Ordinal);
 
-    /// <summary>The name describes the segment, so that a start need not read it. Releases before 0.4.0 ignore such files.</summary>
+    /// <summary>The name describes the segment, so that a start need not read it.</summary>
     public static string SpareName(LogIndex first, LogIndex last, long unixMs) => $"{first.Value:x16}-{last.Value:x16}-{unixMs:x16}.spare";
 
     /// <summary>Parses the name of a spare segment. Returns null for other files.</summary>

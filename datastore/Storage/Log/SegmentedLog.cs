@@ -38,7 +38,6 @@ public sealed class SegmentedLog : IDisposable
     private SegmentFile? _file;
     private SegmentFile? _prepared;
     private long _position;
-    private bool _usesCurrentNames;
     private (long Frames, long Bytes) _writtenToSegment;
     private uint _salt;
     private FrameChain _chain;
@@ -50,7 +49,6 @@ public sealed class SegmentedLog : IDisposable
         (_disk, _options, _identity) = (disk, options, identity);
         (_file, _position, _salt, _chain, _tail) = (end.File, end.Position, end.Salt, end.Chain, end.Tail);
         _segments = new(end.Segments, end.Segments.Find(static segment => !segment.IsEmpty)?.First ?? _tail.Base.Index.Next);
-        _usesCurrentNames = end.Segments.Exists(static segment => !LogFormat.HasFormerName(segment.Name));
         Spare = new(disk, options, identity, _segments);
     }
 
@@ -81,7 +79,13 @@ public sealed class SegmentedLog : IDisposable
     public static (SegmentedLog Log, RecoveredLog Recovered) Open(IDisk disk, LogOptions options, LogIdentity identity)
     {
         var (end, recovered) = LogRecovery.Run(disk, options, identity);
-        return (new(disk, options, identity, end), recovered);
+        var log = new SegmentedLog(disk, options, identity, end);
+        if (!disk.List().Contains(LogFormat.MarkName(end.Segments[^1].Number)))
+        {
+            log.MarkLastSegment();
+        }
+
+        return (log, recovered);
     }
 
     /// <summary>Appends the writes in order, with one sync per frame.</summary>
@@ -120,36 +124,6 @@ public sealed class SegmentedLog : IDisposable
     /// <summary>Deletes, or makes spare, the segments that contain no entries after the given entry.</summary>
     /// <exception cref="IOException">The segments could not be deleted.</exception>
     public void CompactUpTo(EntryId last) => Spare.Retire(ReleaseSegments(last));
-
-    /// <summary>
-    /// Gives all segments the names of cluster version 9, which earlier releases do not find. Each file is renamed atomically, and a log
-    /// opens with any mixture of names. No segment may be retired meanwhile.
-    /// </summary>
-    /// <exception cref="IOException">A write or sync failed.</exception>
-    public void UseCurrentNames()
-    {
-        _usesCurrentNames = true;
-        KeepZeroTail(_position);
-        var files = _disk.List();
-        foreach (var segment in _segments.Live.Where(static segment => LogFormat.HasFormerName(segment.Name)))
-        {
-            if (!files.Contains(segment.Name))
-            {
-                // The member notices the loss of any other segment elsewhere.
-                if (segment != _segments.Current)
-                {
-                    continue;
-                }
-
-                RestoreOpenSegment(segment);
-            }
-
-            _options.SpaceWait.Run(Spare, spare => spare.Rename(segment, LogFormat.SegmentName(segment.Number, LogFormat.CurrentSuffix)));
-        }
-
-        _disk.SyncDirectory();
-        MarkLastSegment();
-    }
 
     /// <summary>
     /// Removes from the log all segments that contain no entries after the given entry, and returns them.
@@ -254,25 +228,13 @@ public sealed class SegmentedLog : IDisposable
     /// <summary>Makes the file durably longer than its frames, so that a truncated file differs from a torn frame.</summary>
     private void KeepZeroTail(long end)
     {
-        if (_usesCurrentNames && end >= _segments.Current!.FileBytes)
+        if (end >= _segments.Current!.FileBytes)
         {
             var length = Math.Max(end + LogFormat.Alignment, _options.SegmentBytes);
             _options.SpaceWait.Run((_file!.File, Length: length), static target => target.File.SetLength(target.Length));
             _file.File.Sync();
             _segments.Current.FileBytes = length;
         }
-    }
-
-    /// <summary>A new cluster has the former names for its first moments. The open file outlives a cleanup job that meets them.</summary>
-    private void RestoreOpenSegment(LogSegment segment)
-    {
-        var content = new byte[_position];
-        _file!.File.Read(0, content);
-        _file.File.Dispose();
-        _file = new(_disk.Create(LogFormat.UnpreparedName, segment.FileBytes), LogFormat.UnpreparedName);
-        _file.File.Write(0, content);
-        _file.File.Sync();
-        _disk.Rename(_file.Name, segment.Name);
     }
 
     /// <summary>The segment's name must be durable already. The mark need not be, because it guards against people, not crashes.</summary>
@@ -351,15 +313,12 @@ public sealed class SegmentedLog : IDisposable
         header.AddCompaction(_tail.Base);
         Write(header);
         _file!.File.Sync();
-        var name = LogFormat.SegmentName(number, _usesCurrentNames ? LogFormat.CurrentSuffix : LogFormat.SegmentSuffix);
+        var name = LogFormat.SegmentName(number);
         _disk.Rename(_file.Name, name);
         _disk.SyncDirectory();
         _segments.Add(new(number) { Name = name, FileBytes = _file.File.LengthBytes });
         _salt = salt;
-        if (_usesCurrentNames)
-        {
-            MarkLastSegment();
-        }
+        MarkLastSegment();
     }
 
     /// <summary>

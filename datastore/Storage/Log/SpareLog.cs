@@ -92,7 +92,7 @@ public sealed class SpareLog
     }
 
     /// <summary>Renames a segment without disturbing its readers.</summary>
-    internal void Rename(LogSegment segment, string name)
+    private void Rename(LogSegment segment, string name)
     {
         lock (_naming)
         {

@@ -38,7 +38,6 @@ public sealed class WriteAheadLog : IWriteAheadLog, ISpareLog, IDisposable
     // Protected by _gate.
     private List<PendingWrite> _pending = [];
     private EntryId _compactionTarget;
-    private bool _mustRename;
     private bool _isWriting;
     private int _inlineThread;
     private bool _isStopping;
@@ -135,16 +134,6 @@ public sealed class WriteAheadLog : IWriteAheadLog, ISpareLog, IDisposable
         }
     }
 
-    /// <summary>Lets the writer thread call <see cref="SegmentedLog.UseCurrentNames"/>.</summary>
-    public void UseCurrentNames()
-    {
-        lock (_gate)
-        {
-            _mustRename = true;
-            Monitor.Pulse(_gate);
-        }
-    }
-
     /// <summary>Returns the files that the next start needs. Thread-safe.</summary>
     public IEnumerable<NeededFile> ListNeededFiles() => _log.Spare.ListNeededFiles();
 
@@ -211,19 +200,14 @@ public sealed class WriteAheadLog : IWriteAheadLog, ISpareLog, IDisposable
         EndWrite();
     }
 
-    private bool HasWork => _pending.Count > 0 || _compactionTarget != _compacted || _mustRename || _isStopping || _failure is not null;
+    private bool HasWork => _pending.Count > 0 || _compactionTarget != _compacted || _isStopping || _failure is not null;
 
     private void RunWriter()
     {
-        while (WaitForWork(out var compactionTarget, out var mustRename))
+        while (WaitForWork(out var compactionTarget))
         {
             WriteBatch();
             Compact(compactionTarget);
-            if (mustRename)
-            {
-                Rename();
-            }
-
             EndWrite();
         }
     }
@@ -231,7 +215,7 @@ public sealed class WriteAheadLog : IWriteAheadLog, ISpareLog, IDisposable
     /// <summary>
     /// Waits for work and takes the next batch. Returns false if the log has failed, or has stopped and has no more work.
     /// </summary>
-    private bool WaitForWork(out EntryId compactionTarget, out bool mustRename)
+    private bool WaitForWork(out EntryId compactionTarget)
     {
         lock (_gate)
         {
@@ -241,8 +225,8 @@ public sealed class WriteAheadLog : IWriteAheadLog, ISpareLog, IDisposable
             }
 
             TakeBatch();
-            (compactionTarget, mustRename, _mustRename) = (_compactionTarget, _mustRename, false);
-            return _failure is null && (_batch.Count > 0 || compactionTarget != _compacted || mustRename);
+            compactionTarget = _compactionTarget;
+            return _failure is null && (_batch.Count > 0 || compactionTarget != _compacted);
         }
     }
 
@@ -292,22 +276,6 @@ public sealed class WriteAheadLog : IWriteAheadLog, ISpareLog, IDisposable
             }
 
             _compacted = last;
-        }
-        catch (Exception cause)
-        {
-            Fail([], new LogFailedException(cause));
-        }
-    }
-
-    private void Rename()
-    {
-        try
-        {
-            _deletion.GetAwaiter().GetResult();
-            if (_failure is null)
-            {
-                _log.UseCurrentNames();
-            }
         }
         catch (Exception cause)
         {

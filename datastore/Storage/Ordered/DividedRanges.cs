@@ -24,33 +24,4 @@ internal static class DividedRanges
             }
         }
     }
-
-    /// <summary>
-    /// Divides the ranges in the files, which version 0.6.0 writes whole. Nothing else may write meanwhile, because it deletes keys that it
-    /// has found absent.
-    /// </summary>
-    public static void DivideExisting(RocksDatabase database)
-    {
-        using var batch = new WriteBatch();
-        try
-        {
-            foreach (var family in database.FamiliesWithRangeDeletions)
-            {
-                foreach (var (_, key) in database.ListFiles(family))
-                {
-                    using var value = database.Get(snapshot: null, family, key, fillsCache: false);
-                    if (!value.Exists)
-                    {
-                        batch.Delete(family, key);
-                    }
-                }
-            }
-
-            database.Write(batch);
-        }
-        catch (RocksException)
-        {
-            // A member with a damaged file must still start, because the cluster may need its vote. A later read reports the damage.
-        }
-    }
 }

@@ -2,6 +2,7 @@
 
 using Raft.KeyValue.Ports;
 using Raft.Storage.Disk;
+using Raft.Storage.Migration;
 using Raft.Storage.Rocks;
 
 namespace Raft.Storage.Ordered;
@@ -16,7 +17,7 @@ internal sealed class Generation
     private int _references = 1;
     private readonly Lock _shaping = new();
     private bool _isObsolete;
-    private (long? FileBytes, nint? ValueFamily, bool Compresses)? _shape;
+    private (long? FileBytes, nint? ValueFamily)? _shape;
     private volatile MeasuredValues? _values;
 
     private Generation(RocksDatabase database, FileBudget files, string path, StoreDamage damage)
@@ -26,7 +27,6 @@ internal sealed class Generation
         Files = files;
         Path = path;
         Purge = new(database);
-        WasCompressed = MeasureValues().IsCompressed;
     }
 
     public RocksDatabase Database { get; }
@@ -36,9 +36,6 @@ internal sealed class Generation
     public string Path { get; }
 
     public DeletionPurge Purge { get; }
-
-    /// <summary>Whether the database had compressed values when it was opened.</summary>
-    public bool WasCompressed { get; }
 
     /// <summary>The file size of the latest <see cref="Shape"/>.</summary>
     public long? FileBytes { get; private set; }
@@ -55,7 +52,7 @@ internal sealed class Generation
             database.SpaceWait = spaceWait;
             if (spaceWait is not null) // only then are merges limited
             {
-                DividedRanges.DivideExisting(database);
+                WholeRanges.Divide(database);
             }
 
             var generation = new Generation(database, files, path, damage);
@@ -121,14 +118,14 @@ internal sealed class Generation
     }
 
     /// <inheritdoc cref="RocksSettings.Shape"/>
-    public void Shape(RocksSettings settings, long? fileBytes, bool compresses)
+    public void Shape(RocksSettings settings, long? fileBytes)
     {
         lock (_shaping)
         {
-            var shape = (fileBytes, Database.ValueFamily, compresses);
+            var shape = (fileBytes, Database.ValueFamily);
             if (shape != _shape)
             {
-                settings.Shape(Database, fileBytes, compresses);
+                settings.Shape(Database, fileBytes);
                 (_shape, FileBytes) = (shape, fileBytes);
             }
         }

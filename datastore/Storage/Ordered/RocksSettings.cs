@@ -55,9 +55,10 @@ internal sealed class RocksSettings : IDisposable
 
     /// <summary>
     /// Each large value is compressed by itself, so a lookup decompresses no other. The text that values share comes from a dictionary,
-    /// which each file samples from its first MiB. RocksDB stops trying while values do not shrink. <see cref="Shape"/> turns it on.
+    /// which each file samples from its first MiB. RocksDB stops trying while values do not shrink.
     /// </summary>
-    private const string ValueCompression = "compression_opts={level=1;max_dict_bytes=32768;max_dict_buffer_bytes=1048576;auto_skip=true}";
+    private const string ValueCompression =
+        "compression=kZSTD;compression_opts={level=1;max_dict_bytes=32768;max_dict_buffer_bytes=1048576;auto_skip=true}";
 
     /// <summary>RocksDB throttles and stops writes at these numbers of unmerged files.</summary>
     private const string Stalls = "level0_slowdown_writes_trigger=40;level0_stop_writes_trigger=60";
@@ -92,7 +93,7 @@ internal sealed class RocksSettings : IDisposable
             ValueTables,
             _shapes.Values,
             ValueCompression,
-            // Until the first Shape. A merge without compression would expand compressed files.
+            // Until the first Shape, which knows how large a merge may be.
             "disable_auto_compactions=true",
             // Otherwise, RocksDB compresses each file of the last level once more, in case an open view has kept deleted values in it.
             // A later merge removes them, or the space policy if they add up. The delay is ten years.
@@ -121,9 +122,8 @@ internal sealed class RocksSettings : IDisposable
 
     /// <summary>Sets the sizes of files, levels and merges. Small ones need little free space, but write more in total.</summary>
     /// <param name="fileBytes">The size of small files, or null for the usual sizes.</param>
-    /// <param name="compresses">Whether new files of large values are compressed.</param>
     /// <exception cref="RocksException">The disk is full or has failed.</exception>
-    public void Shape(RocksDatabase database, long? fileBytes, bool compresses)
+    public void Shape(RocksDatabase database, long? fileBytes)
     {
         // Writes must not wait for a merge that lacks space, because only deletes can free it.
         var tight = "level0_slowdown_writes_trigger=10000;level0_stop_writes_trigger=10000;level0_file_num_compaction_trigger=2;"
@@ -132,8 +132,7 @@ internal sealed class RocksSettings : IDisposable
         database.SetOptions(database.DefaultFamily, fileBytes is null ? _shapes.Keys : tight);
         if (database.ValueFamily is { } values)
         {
-            var compression = $"compression={(compresses ? "kZSTD" : "kNoCompression")};disable_auto_compactions=false";
-            database.SetOptions(values, $"{(fileBytes is null ? _shapes.Values : tight)};{compression}");
+            database.SetOptions(values, $"{(fileBytes is null ? _shapes.Values : tight)};disable_auto_compactions=false");
         }
     }
 

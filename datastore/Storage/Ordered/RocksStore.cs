@@ -45,9 +45,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     private long _uncheckedBytes;
     private volatile bool _mayStall;
     private volatile bool _mayRunOut;
-    private volatile bool _compresses;
     private volatile bool _isStopping;
-    private bool _hasWrittenRanges;
 
     private RocksStore(
         string path, string staging, StoreOptions options, RocksSettings settings, Generation current, ulong number, StoreDamage damage)
@@ -64,10 +62,6 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
 
     /// <summary>The size of the store after compression. Writes that have not been flushed count in full.</summary>
     public long DiskBytes => Size.Disk;
-
-    public bool Compresses => _compresses || Volatile.Read(ref _current).WasCompressed;
-
-    public bool HasRangeDeletions => _hasWrittenRanges || _current.Database.FamiliesWithRangeDeletions.Any();
 
     public bool MayStall
     {
@@ -114,6 +108,9 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
     /// <summary>Whether space is getting short, and some files are too large to be merged within the reserve.</summary>
     public bool HasOversizedFiles =>
         Volatile.Read(ref _current).FileBytes is { } bytes && TableFiles.Any(file => file.Length > 4 * bytes);
+
+    /// <summary>Whether the files, without the write buffers, contain range deletions.</summary>
+    internal bool HasRangeDeletions => _current.Database.FamiliesWithRangeDeletions.Any();
 
     /// <summary>The last merge that <see cref="Fit"/> has started. Like a view, it keeps the database open until it completes.</summary>
     internal Task LastPurge => _purge;
@@ -316,7 +313,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         try
         {
             _mayRunOut = fit.MayRunOut;
-            generation.Shape(_settings, fit.FileBytes, _compresses || generation.WasCompressed);
+            generation.Shape(_settings, fit.FileBytes);
             generation.Files.LimitMerges(fit.MergeBytes);
             _settings.Trash.Spread(fit.SpreadsDeletions);
             if (_purge.IsCompleted && generation.Purge.IsMergeDue)
@@ -330,19 +327,12 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         }
     }
 
-    /// <summary>Compresses large values from now on. Existing files are compressed when they are merged.</summary>
-    public void StartCompressing()
-    {
-        _compresses = true;
-        ShapeUnlessFitted();
-    }
-
     /// <summary>Applies the current options to a store whose owner does not call <see cref="Fit"/>.</summary>
     private void ShapeUnlessFitted()
     {
         if (_options.SpaceWait is null && _current.Database.ValueFamily is not null)
         {
-            _current.Shape(_settings, _current.FileBytes, Compresses);
+            _current.Shape(_settings, _current.FileBytes);
         }
     }
 
@@ -518,7 +508,6 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         else
         {
             DividedRanges.Delete(_batch, _current.Database, family, key, value);
-            _hasWrittenRanges = true;
         }
     }
 

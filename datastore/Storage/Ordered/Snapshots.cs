@@ -186,13 +186,11 @@ internal sealed class StagedSnapshot : IReceivedSnapshot
 /// <summary>Checks the files of a snapshot. The checksums of a transfer cannot do this, because they match damaged files too.</summary>
 file static class SnapshotFiles
 {
-    private static readonly StoreOptions Frugal = new() { BlockCacheBytes = 1 << 20, WriteBufferBytes = 1 << 20, OpenFilesMax = 20 };
-
     /// <exception cref="RocksException">A file is damaged, missing or unreadable.</exception>
     public static Task VerifyAsync(string path) => Task.Factory.StartNew(
         () =>
         {
-            using var settings = new RocksSettings(Frugal);
+            using var settings = new RocksSettings(StoreOptions.Frugal);
             using var database = RocksDatabase.Open(path, settings.Keys, settings.Values, isReadOnly: true);
             database.VerifyChecksums();
         },

@@ -7,6 +7,9 @@ namespace Raft.Storage.Ordered;
 /// <summary>Store settings. They can be changed between restarts.</summary>
 public sealed record StoreOptions
 {
+    /// <summary>For a database that is opened briefly, and only to be read.</summary>
+    internal static StoreOptions Frugal { get; } = new() { BlockCacheBytes = 1 << 20, WriteBufferBytes = 1 << 20, OpenFilesMax = 20 };
+
     /// <summary>Size of the block cache in bytes. The cache uses native memory and also holds indexes and filters.</summary>
     public long BlockCacheBytes { get; init; } = 64L * 1024 * 1024;
 

@@ -7,8 +7,7 @@ namespace Raft.Storage.Ordered;
 
 /// <summary>The sizes of the files of large values, in bytes.</summary>
 /// <param name="UncompressedBytes">The values with their indexes and filters. Compression does not change it.</param>
-/// <param name="IsCompressed">Whether the values take less space in the files than they have bytes.</param>
-internal readonly record struct ValueFiles(long DiskBytes, long UncompressedBytes, bool IsCompressed)
+internal readonly record struct ValueFiles(long DiskBytes, long UncompressedBytes)
 {
     /// <summary>Adds up the properties of all files, which takes RocksDB's mutex for a few microseconds per file.</summary>
     public static ValueFiles Measure(RocksDatabase database, nint family)
@@ -18,11 +17,10 @@ internal readonly record struct ValueFiles(long DiskBytes, long UncompressedByte
         // A file that cannot be read has no properties. The next read of it reports the damage.
         if (database.GetText("rocksdb.aggregated-table-properties", family)?.Split("; ") is not { } properties)
         {
-            return new(disk, disk, IsCompressed: false);
+            return new(disk, disk);
         }
 
-        var values = Find("raw value size");
-        return new(disk, values + Find("index block size") + Find("filter block size"), values > Find("data block size"));
+        return new(disk, Find("raw value size") + Find("index block size") + Find("filter block size"));
 
         long Find(string name) => long.Parse(
             properties.First(property => property.StartsWith(name, StringComparison.Ordinal)).Split('=')[^1], CultureInfo.InvariantCulture);

@@ -83,7 +83,7 @@ internal static class Handshake
 
         var caller = new MemberId(hello.From);
         CheckNotRemoved(caller, inbox);
-        PeerVersions.Check(hello.Versions, hello.DirectoryId, options);
+        PeerVersions.Check(hello.Versions, options);
         if (!options.Directories.TryAccept(caller, hello.DirectoryId))
         {
             throw new PeerRejectedException(Reason.DataLost, DescribeDataLoss(caller));

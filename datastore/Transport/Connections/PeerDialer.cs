@@ -61,6 +61,17 @@ internal static class PeerDialer
         }
     }
 
+    /// <summary>Returns the versions of the member at a URL, even if it is incompatible. Returns null for other clusters.</summary>
+    public static async Task<VersionRange?> AskVersionsAsync(string url, PeerOptions options, CancellationToken cancellation)
+    {
+        var request = new PeerFrame { Discovery = new() };
+        var (connection, reply) = await SendHelloAsync(new(url), request, DiscoveryBytesMax, options, cancellation).ConfigureAwait(false);
+        using (connection)
+        {
+            return reply is { MemberId: not 0 } && reply.ClusterId == options.ClusterId ? reply.Versions ?? PeerVersions.Unnamed : null;
+        }
+    }
+
     /// <summary>
     /// Returns the <see cref="DialResult.Certificates"/> that a new connection would have, if both sides accept them. Unlike after
     /// <see cref="OpenAsync"/>, the peer does not take this for a sign to probe in turn.

@@ -8,6 +8,9 @@ namespace Raft.Transport.Connections;
 /// <summary>Refuses a peer that has no cluster version in common with this member.</summary>
 internal static class PeerVersions
 {
+    /// <summary>Stands for the range of a peer that sends none.</summary>
+    public static VersionRange Unnamed => new() { Min = 1, Max = 2, Software = "0.1.0 or earlier" };
+
     public static VersionRange Own(PeerOptions options) =>
         new() { Min = options.GetClusterVersion(), Max = ClusterVersion.Latest, Software = options.SoftwareVersion };
 
@@ -16,15 +19,14 @@ internal static class PeerVersions
     {
         if (reply is { MemberId: not 0 })
         {
-            Check(reply.Versions, reply.DirectoryId, options);
+            Check(reply.Versions, options);
         }
     }
 
     /// <exception cref="PeerRejectedException">The peer is incompatible.</exception>
-    public static void Check(VersionRange? peer, ulong directoryId, PeerOptions options)
+    public static void Check(VersionRange? peer, PeerOptions options)
     {
-        // Two releases send the same preface and no range. Only the later one sends a directory ID.
-        peer ??= directoryId == 0 ? Only(ClusterVersion.Incompatible, "0.0.1") : Only(ClusterVersion.Initial, "0.1.0");
+        peer ??= Unnamed;
         var own = Own(options);
         var (older, newer) = peer.Max < own.Min ? (peer, own) : (own, peer);
         if (older.Max < newer.Min)
@@ -36,8 +38,6 @@ internal static class PeerVersions
                 + $"{newer.Min} in this cluster. Upgrade all members that run {Name(older)}");
         }
     }
-
-    private static VersionRange Only(uint version, string software) => new() { Min = version, Max = version, Software = software };
 
     private static string Name(VersionRange range) => string.Concat(range.Software.Where(static c => !char.IsControl(c)).Take(64));
 }

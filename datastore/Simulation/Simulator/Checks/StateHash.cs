@@ -9,7 +9,7 @@ namespace Raft.Simulation.Checks;
 
 /// <summary>
 /// A hash of the replicated state: the data that clients can read, the configuration, quotas and client sessions. The progress of
-/// compaction and conversion is excluded, because it differs between members.
+/// compaction is excluded, because it differs between members.
 /// </summary>
 internal static class StateHash
 {

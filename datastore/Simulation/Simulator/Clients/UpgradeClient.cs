@@ -11,7 +11,7 @@ internal sealed class UpgradeClient(ClusterUnderTest cluster, SeededRandom rando
 {
     /// <summary>Whether the version has risen, or a member prevents that.</summary>
     public bool IsDone => cluster.Membership.LatestConfiguration.Members.Select(cluster.Find).Any(member =>
-        member is { Software: { Holds: true } or { Supported: ClusterVersion.Initial } } or { Node.ClusterVersion: ClusterVersion.Latest });
+        member is { Software: { Holds: true } or { Supported: ClusterVersion.Oldest } } or { Node.ClusterVersion: ClusterVersion.Latest });
 
     public void Begin() => cluster.Scheduler.Schedule(random.Between(200, 2_000), () =>
     {
@@ -19,8 +19,6 @@ internal sealed class UpgradeClient(ClusterUnderTest cluster, SeededRandom rando
             cluster.Scheduler.OnCompleted(leader.Node!.RaiseClusterVersionAsync(CancellationToken.None), static _ => { });
         if (!cluster.IsHealing && cluster.Members.ElementAt(random.Below(cluster.Members.Count)).Node is { } node)
             cluster.Scheduler.OnCompleted(node.ProposeAsync(MemberSoftware.NewCommand), static _ => { });
-        foreach (var running in cluster.Members.Select(static member => member.Node).OfType<Node.Node>())
-            cluster.Scheduler.OnCompleted(running.ConvertStoreAsync(), static _ => { });
         Begin();
     });
 }

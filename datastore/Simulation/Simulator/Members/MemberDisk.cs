@@ -44,7 +44,7 @@ internal sealed class MemberDisk(ClusterUnderTest cluster, SimulatedMember membe
     /// <summary>Flips one bit in the part of the log that was already durable before the last sync.</summary>
     public void FlipBit()
     {
-        var files = Content.List().Where(name => name.EndsWith(".log", StringComparison.Ordinal)).ToList();
+        var files = Content.List().Where(name => name.EndsWith(".wal", StringComparison.Ordinal)).ToList();
         if (files is not [.., var last])
             return;
         var name = member.Random.Pick(files);

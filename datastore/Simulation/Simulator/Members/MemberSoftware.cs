@@ -29,7 +29,7 @@ internal class MemberSoftware : VersionRules
 
     public bool Holds => _stage == Stage.Holding;
 
-    public override uint Supported => _stage == Stage.Old ? ClusterVersion.Initial : ClusterVersion.Latest;
+    public override uint Supported => _stage == Stage.Old ? ClusterVersion.Oldest : ClusterVersion.Latest;
 
     public override uint RequiredBy(Command command) =>
         command.DeleteRange?.Key == NewKey ? ClusterVersion.Latest : base.RequiredBy(command);

@@ -65,8 +65,6 @@ public sealed class CatchUpTests
     private static ModuleCluster Start()
     {
         var cluster = new ModuleCluster(3);
-        foreach (var member in cluster.Members)
-            member.Module.ReportsHealth = true;
         cluster.Elect(1);
         cluster.Tick(2);
         return cluster;

@@ -107,7 +107,6 @@ public class SickMemberTests
         cluster[1].Compact(cluster.Propose("a").Index);
         cluster.DeliversSnapshots = false;
         cluster[3].Restart();
-        cluster[3].Module.ReportsHealth = true;
 
         cluster.Tick(100);
         Assert.Equal(Ailment.CatchingUp, cluster[3].Status.Ailment);
@@ -172,25 +171,9 @@ public class SickMemberTests
         Assert.DoesNotContain(cluster.Sent, message => message.Kind == MessageKind.PreVoteRequest && message.From == Id(2));
     }
 
-    [Fact]
-    public void Followers_of_an_earlier_version_get_no_reports_and_are_not_taken_for_starved()
-    {
-        var cluster = new ModuleCluster(3);
-        cluster.Elect(1);
-        cluster[2].SyncsImmediately = cluster[3].SyncsImmediately = false;
-        cluster.Propose("a");
-
-        cluster.Tick(60);
-
-        Assert.Equal(Role.Leader, cluster[1].Status.Role);
-        Assert.All(cluster.Sent, message => Assert.Null(message.Health));
-    }
-
     private static ModuleCluster Start(Func<ConsensusOptions, ConsensusOptions>? tune = null)
     {
         var cluster = new ModuleCluster(3, tune: tune);
-        foreach (var member in cluster.Members)
-            member.Module.ReportsHealth = true;
         cluster.Elect(1);
         cluster.Tick(3);
         return cluster;

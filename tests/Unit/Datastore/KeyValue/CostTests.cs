@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Raft.InMemory;
 using Raft.KeyValue.Auth;
+using Raft.KeyValue.Migration;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Requests;
 using Raft.KeyValue.Tests.Auth;
@@ -193,7 +194,7 @@ public sealed class CostTests
     [Fact]
     public void Compacts_the_large_changes_of_format_4_in_several_steps()
     {
-        var store = new TestStore(version: Protocol.ClusterVersion.Initial);
+        var store = new TestStore(version: FormerVersions.Unrecorded);
         var large = new string('v', 1 << 20);
         for (var i = 0; i < 20; i++)
             store.Put("large", large);

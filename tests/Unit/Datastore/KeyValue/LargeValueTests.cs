@@ -3,6 +3,7 @@
 using CsCheck;
 using Raft.InMemory;
 using Raft.KeyValue.Layout;
+using Raft.KeyValue.Migration;
 using Raft.KeyValue.Ports;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
@@ -21,7 +22,7 @@ public sealed class LargeValueTests
     public void Responses_cost_limits_and_hashes_equal_those_of_format_4_at_every_stage_of_the_conversion() =>
         Gen.Select(Gen.Select(RandomRequests.Any, Gen.Int[0, 80]).Array[1, 60], Gen.Int[0, 40]).Seeded().Sample((history, upgradeAt) =>
         {
-            var (old, converted) = (new TestStore(version: ClusterVersion.Initial), new TestStore(version: ClusterVersion.Initial));
+            var (old, converted) = (new TestStore(version: FormerVersions.Unrecorded), new TestStore(version: FormerVersions.Unrecorded));
             foreach (var (index, (relative, limit)) in history.Index())
             {
                 var request = relative.At(old.Revision);
@@ -35,7 +36,7 @@ public sealed class LargeValueTests
                 Assert.Equal(old.Apply(command), converted.Apply(command));
                 converted.Commit(transaction =>
                 {
-                    transaction.UpgradeFormat(index < upgradeAt ? ClusterVersion.Initial : ClusterVersion.Latest);
+                    transaction.UpgradeFormat(index < upgradeAt ? FormerVersions.Unrecorded : ClusterVersion.Latest);
                     transaction.ConvertStep(keysMax: 1);
                 });
                 converted.Store.CompactStep(recordsMax: 1);
@@ -78,7 +79,7 @@ public sealed class LargeValueTests
     }
 
     [Theory]
-    [InlineData(ClusterVersion.Initial, true)]
+    [InlineData(FormerVersions.Unrecorded, true)]
     [InlineData(ClusterVersion.Latest, false)]
     public void The_footprint_of_a_delete_includes_large_values_only_in_format_4(uint version, bool includesValues)
     {
@@ -133,7 +134,7 @@ public sealed class LargeValueTests
                 var (transaction, key) = (store.Begin(), Bytes($"k{random.Next(5)}"));
                 var put = new PutRequest { Key = key, Value = Bytes(Large[..random.Next(1_000)]) };
                 var delete = new DeleteRangeRequest { Key = key, RangeEnd = Bytes($"k{random.Next(6)}") };
-                transaction.UpgradeFormat(step > 30 ? ClusterVersion.Latest : ClusterVersion.Initial);
+                transaction.UpgradeFormat(step > 30 ? ClusterVersion.Latest : FormerVersions.Unrecorded);
                 transaction.Apply(random.Next(6) switch
                 {
                     0 => Command(delete),

@@ -95,8 +95,6 @@ public sealed class QuotaTests : IDisposable
         using var view = _store.OpenView();
         Assert.Equal(source.Quotas(), view.Quotas());
         Assert.Equal(StoreError.NoSpace, Apply(Put("b", 0)));
-        Assert.Equal(ClusterVersion.Quotas, _store.Begin().ClusterVersionMin);
-        Assert.Equal(ClusterVersion.Quotas, ClusterVersion.RequiredBy(new() { SetQuota = new() }));
     }
 
     /// <summary>The second store applies the same commands in other batches and with restarts, as a replay of the log does.</summary>

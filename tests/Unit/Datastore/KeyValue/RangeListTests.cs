@@ -3,6 +3,7 @@
 using System.Buffers;
 using CsCheck;
 using Google.Protobuf;
+using Raft.KeyValue.Migration;
 using Raft.KeyValue.Reading;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
@@ -18,7 +19,7 @@ public sealed class RangeListTests
     private static readonly int[] PartSizes = [1, 30, 140, 1_100, ListPart.BytesMax];
 
     [Theory]
-    [InlineData(ClusterVersion.Initial)]
+    [InlineData(FormerVersions.Unrecorded)]
     [InlineData(ClusterVersion.Latest)]
     public void A_list_has_the_bytes_of_a_range_at_its_start_despite_writes_new_views_and_discarded_parts(uint version) =>
         Gen.Int.Seeded().Sample(seed =>

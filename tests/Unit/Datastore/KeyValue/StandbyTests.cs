@@ -163,23 +163,6 @@ public sealed class StandbyTests
         Assert.Equal(isStalled ? null : StandbyErrors.SourceRuns, standby.GetError(new StandbyChange { ForceAtRevision = 1 }));
     }
 
-    [Fact]
-    public void Only_the_progress_of_the_comparison_and_of_the_stop_needs_cluster_version_9()
-    {
-        var compared = new StandbyChange { Report = new() { Report = new() { Comparison = new() } } };
-        StandbyChange[] released = [new() { Report = new() { Report = new() } }, Enter(1, Phase.Following), new() { ForceAtRevision = 1 }];
-
-        Assert.All(released, change => Assert.Equal(8u, ClusterVersion.RequiredBy(Command(change))));
-        Assert.All([compared, TimeOut(1), new() { BeginStop = 0 }], change => Assert.Equal(9u, ClusterVersion.RequiredBy(Command(change))));
-        foreach (var change in new[] { compared, new() { BeginStop = 1 } })
-        {
-            var standby = CreateStandby(Phase.Drained);
-            standby.Commit(transaction => Assert.Equal(8u, transaction.ClusterVersionMin));
-            standby.GetError(change);
-            standby.Commit(transaction => Assert.Equal(9u, transaction.ClusterVersionMin));
-        }
-    }
-
     /// <summary>Creates a standby whose first attempt has reached a phase.</summary>
     private static TestStore CreateStandby(Phase phase = Phase.Following)
     {

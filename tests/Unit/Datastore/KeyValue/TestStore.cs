@@ -2,6 +2,7 @@
 
 using Google.Protobuf;
 using Raft.InMemory;
+using Raft.KeyValue.Migration;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Sessions;
 using Raft.Protocol.Etcd;
@@ -13,11 +14,14 @@ namespace Raft.KeyValue.Tests;
 /// <summary>An in-memory store that commits each command separately.</summary>
 internal sealed class TestStore
 {
+    private readonly uint _version;
+
     public TestStore(SessionLimits? limits = null, uint version = Protocol.ClusterVersion.Latest, StoreSizes? sizes = null)
     {
+        _version = version;
         Store = new KeyValueStore(Disk, limits ?? SessionLimits.Default, sizes: sizes)
         {
-            WritesRanges = version >= Protocol.ClusterVersion.RangeDeletions,
+            WritesRanges = version >= FormerVersions.RangeDeletions,
         };
         Commit(transaction => transaction.UpgradeFormat(version));
     }
@@ -41,6 +45,7 @@ internal sealed class TestStore
     public CommandResult Apply(Command command)
     {
         var transaction = Store.Begin();
+        transaction.RecordsTimes = _version >= FormerVersions.RevisionTimes;
         var result = transaction.Apply(command);
         Store.Commit(transaction);
         LastEvents = transaction.Events;

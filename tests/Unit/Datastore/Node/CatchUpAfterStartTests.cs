@@ -54,7 +54,7 @@ public sealed class CatchUpAfterStartTests
     [InlineData("lease", false)]
     public void Only_a_change_of_access_in_the_rest_of_the_log_is_reported(string last, bool expected)
     {
-        var cluster = new TestCluster().Elect().UseLatestVersion();
+        var cluster = new TestCluster().Elect();
         cluster.Complete(cluster.Leader.Node.ProposeAsync(new() { AuthRoleAdd = new() { Name = "applied" } }));
         cluster.Network.Isolate(cluster[1].Id);
         _ = cluster[1].Node.ProposeAsync(last switch

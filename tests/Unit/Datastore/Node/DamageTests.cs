@@ -79,5 +79,5 @@ public sealed class DamageTests
     }
 
     private static TestCluster Start(Func<NodeOptions, NodeOptions>? configure = null) =>
-        new TestCluster(configure: configure).Elect().UseLatestVersion();
+        new TestCluster(configure: configure).Elect();
 }

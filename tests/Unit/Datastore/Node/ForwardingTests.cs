@@ -72,19 +72,6 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public void A_write_without_an_origin_is_not_retried_if_its_response_was_lost()
-    {
-        var cluster = new TestCluster().Elect();
-        cluster.Network.DropsForwardedResponses = true;
-        var rejection = cluster.GetRejection(cluster.Follower.Put("a", "1"));
-        Assert.Equal(NodeError.ConnectionLost, rejection.Error);
-        Assert.False(rejection.IsDefiniteError);
-        cluster.Tick(5);
-        Assert.Equal(1, cluster.Network.ForwardedRequests);
-        Assert.Equal(2, cluster.Leader.Node.Store.Revision);
-    }
-
-    [Fact]
     public void A_write_that_never_reached_the_old_leader_is_forwarded_to_the_new_leader()
     {
         var cluster = new TestCluster().Elect();

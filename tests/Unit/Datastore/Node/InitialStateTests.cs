@@ -40,12 +40,11 @@ public sealed class InitialStateTests
         Assert.Empty(members.Removed);
     }
 
-    /// <summary>Another member's copy may still have the range deletions that a merge has removed from this one.</summary>
     [Theory]
-    [InlineData(2u, 2u)]
-    [InlineData(8u, 6u)]
-    [InlineData(9u, 9u)]
-    public async Task A_restored_cluster_starts_at_the_version_that_the_files_of_its_source_could_need(uint source, uint restored)
+    [InlineData(2u)]
+    [InlineData(8u)]
+    [InlineData(Protocol.ClusterVersion.Latest)]
+    public async Task A_restored_cluster_starts_at_the_oldest_supported_version(uint source)
     {
         using var state = new MemoryState();
         using (var previous = new ConcurrentStore(state))
@@ -58,7 +57,7 @@ public sealed class InitialStateTests
         await InitialState.RestoreAsync(state, [new Member { ID = 11 }], revisionBump: 0);
 
         using var store = new ConcurrentStore(state);
-        Assert.Equal(restored, AppliedRecord.Read(store).ClusterVersion);
+        Assert.Equal(Protocol.ClusterVersion.Oldest, AppliedRecord.Read(store).ClusterVersion);
     }
 
     [Fact]

@@ -9,7 +9,7 @@ public sealed class LeaseHandoverTests
 {
     private const int TicksPerSecond = 10;
 
-    private readonly TestCluster _cluster = new TestCluster().Elect().UseLatestVersion();
+    private readonly TestCluster _cluster = new TestCluster().Elect();
 
     [Fact]
     public void A_lease_expires_although_the_leadership_is_transferred_more_often_than_its_TTL()

@@ -11,7 +11,7 @@ namespace Raft.Node.Tests;
 /// <summary>Some client libraries resend a write after an ambiguous error, so a follower finds the outcome in its log instead.</summary>
 public sealed class LostResponseTests
 {
-    private readonly TestCluster _cluster = new TestCluster().Elect().UseLatestVersion();
+    private readonly TestCluster _cluster = new TestCluster().Elect();
 
     [Fact]
     public void A_write_succeeds_although_the_response_of_the_leader_is_lost()

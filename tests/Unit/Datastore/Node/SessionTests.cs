@@ -89,7 +89,7 @@ public sealed class SessionTests
         var cluster = new TestCluster().Elect();
         var session = Open(cluster, cluster.Leader);
         cluster.Network.DropsForwardedResponses = true;
-        Assert.False(cluster.GetRejection(Put(cluster.Follower, session, 1, "first")).IsDefiniteError);
+        cluster.Complete(Put(cluster.Follower, session, 1, "first"));
         cluster.Network.DropsForwardedResponses = false;
         Assert.Equal(2, Revision(cluster.Complete(Put(cluster.Follower, session, 1, "first"))));
         Assert.Equal(2, cluster.Leader.Node.Store.Revision);

@@ -15,7 +15,7 @@ public sealed class SpaceGateTests
     [Fact]
     public void Full_members_limit_deletes_from_their_first_request_after_a_restart()
     {
-        var cluster = new TestCluster().Elect().UseLatestVersion();
+        var cluster = new TestCluster().Elect();
         foreach (var member in cluster.Running.ToList())
         {
             member.Restart();
@@ -30,7 +30,7 @@ public sealed class SpaceGateTests
     [Fact]
     public void One_full_member_goes_by_the_room_of_the_quorum_once_it_has_heard_the_leader()
     {
-        var cluster = new TestCluster().Elect().UseLatestVersion();
+        var cluster = new TestCluster().Elect();
         cluster[3].Restart();
         cluster[3].Node.ReportSpace(new(RoomBytes: 0));
         cluster.Settle();
@@ -47,7 +47,7 @@ public sealed class SpaceGateTests
     [InlineData(2)]
     public void Deletes_in_flight_count_until_the_reports_include_them(ulong member)
     {
-        var cluster = new TestCluster(configure: static options => options with { ReserveBytes = 480_000 }).Elect().UseLatestVersion();
+        var cluster = new TestCluster(configure: static options => options with { ReserveBytes = 480_000 }).Elect();
         for (var key = 0; key < 1_000; key++)
             cluster.Complete(cluster[1].Put($"{key:D3}", new string('x', 480)));
         Report(cluster, room: 1);
@@ -70,7 +70,7 @@ public sealed class SpaceGateTests
     [Fact]
     public void The_leader_rejects_a_forwarded_write_that_would_copy_more_than_fits()
     {
-        var cluster = new TestCluster(configure: static options => options with { ReserveBytes = 80_000 }).Elect().UseLatestVersion();
+        var cluster = new TestCluster(configure: static options => options with { ReserveBytes = 80_000 }).Elect();
         cluster.Complete(cluster[1].Put("a", new string('x', 100_000)));
         Report(cluster, room: 50_000);
 

@@ -11,7 +11,7 @@ public sealed class StalledStoreTests
     [Fact]
     public void A_leader_with_a_slow_store_stays_and_is_not_sick()
     {
-        var cluster = new TestCluster().Elect().UseLatestVersion();
+        var cluster = new TestCluster().Elect();
         var writes = Stall(cluster[1]);
         var put = cluster[1].Put("a", "1");
 
@@ -30,7 +30,7 @@ public sealed class StalledStoreTests
     [Fact]
     public void A_leader_whose_store_writes_nothing_resigns_and_its_requests_time_out()
     {
-        var cluster = new TestCluster().Elect().UseLatestVersion();
+        var cluster = new TestCluster().Elect();
         Stall(cluster[1]);
         var put = cluster[1].Put("a", "1");
 
@@ -45,7 +45,7 @@ public sealed class StalledStoreTests
     public void A_follower_receives_no_more_than_it_can_apply()
     {
         var cluster = new TestCluster(configure: static options =>
-            options with { Consensus = options.Consensus with { AppendBytesInFlightMax = 10_000 } }).Elect().UseLatestVersion();
+            options with { Consensus = options.Consensus with { AppendBytesInFlightMax = 10_000 } }).Elect();
         var writes = Stall(cluster[3]);
 
         for (var number = 0; number < 100; number++)

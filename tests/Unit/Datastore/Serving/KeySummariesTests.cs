@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Raft.InMemory;
 using Raft.KeyValue;
+using Raft.KeyValue.Migration;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
@@ -117,7 +118,7 @@ public sealed class KeySummariesTests : IDisposable
                 };
                 foreach (var request in requests)
                     transaction.Apply(Command(request));
-                transaction.UpgradeFormat(step >= upgradeStep ? Protocol.ClusterVersion.Latest : Protocol.ClusterVersion.Initial);
+                transaction.UpgradeFormat(step >= upgradeStep ? Protocol.ClusterVersion.Latest : FormerVersions.Unrecorded);
                 transaction.ConvertStep(400);
                 target.Commit(transaction);
                 target.CompactStep(500);
@@ -148,8 +149,8 @@ public sealed class KeySummariesTests : IDisposable
     }
 
     [Theory]
-    [InlineData(Protocol.ClusterVersion.Initial, false)]
-    [InlineData(Protocol.ClusterVersion.Initial, true)]
+    [InlineData(FormerVersions.Unrecorded, false)]
+    [InlineData(FormerVersions.Unrecorded, true)]
     [InlineData(Protocol.ClusterVersion.Latest, false)]
     [InlineData(Protocol.ClusterVersion.Latest, true)]
     public void A_delete_is_admitted_exactly_as_by_a_scan(uint version, bool isRevocation)

@@ -22,7 +22,7 @@ public sealed class StoreSizesTests
         Gen.Select(Steps, RandomSizes.Any).Seeded().Sample((steps, sizes) =>
         {
             var usual = new TestStore();
-            using var shrunk = new ConcurrentStore(new InMemoryOrderedStore(), sizes: sizes) { WritesRanges = true };
+            using var shrunk = new ConcurrentStore(new InMemoryOrderedStore(), sizes: sizes);
             foreach (var (write, range, upkeep) in steps)
             {
                 var request = write.At(usual.Revision);

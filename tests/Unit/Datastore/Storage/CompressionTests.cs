@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue.Ports;
-using Raft.Node;
-using Raft.Node.Applying;
-using Raft.Protocol;
-using Raft.Serving;
 using Raft.Storage.Disk;
 using Raft.Storage.Ordered;
 
@@ -21,37 +17,26 @@ public sealed class CompressionTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Values_that_share_their_text_shrink_on_disk_once_compression_starts_and_keep_their_size()
+    public async Task Values_that_share_their_text_shrink_on_disk_and_keep_their_size()
     {
         using var store = Open("a");
-        await FillAsync(store, sharedBytes: 9_000);
-        var before = store.SizeBytes.Total;
-        Assert.False(store.Compresses);
-        Assert.InRange(store.DiskBytes, DataBytes, DataBytes * 1.02);
 
-        store.StartCompressing();
-        await store.DefragmentAsync();
+        await FillAsync(store, sharedBytes: 9_000);
 
         Assert.InRange(store.DiskBytes, DataBytes / 10, DataBytes / 5);
-        Assert.InRange(store.SizeBytes.Total, DataBytes, before);
-        Assert.InRange(store.SizeBytes.InUse, DataBytes, before);
+        Assert.InRange(store.SizeBytes.Total, DataBytes, DataBytes * 1.02);
+        Assert.InRange(store.SizeBytes.InUse, DataBytes, DataBytes * 1.02);
         Assert.Equal(Value(7, 9_000), store.Get(Key(7)));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Incompressible_values_count_no_more_than_their_uncompressed_files(bool compresses)
+    [Fact]
+    public async Task Incompressible_values_count_no_more_than_their_files()
     {
-        using var plain = Open("plain");
         using var store = Open("a");
-        if (compresses)
-            store.StartCompressing();
 
-        await FillAsync(plain, sharedBytes: 0);
         await FillAsync(store, sharedBytes: 0);
 
-        Assert.InRange(store.SizeBytes.Total, DataBytes, plain.DiskBytes);
+        Assert.InRange(store.SizeBytes.Total, DataBytes, store.DiskBytes);
     }
 
     [Theory]
@@ -60,7 +45,6 @@ public sealed class CompressionTests : IDisposable
     public async Task A_copy_of_a_compressed_store_does_not_expand_when_it_is_merged(bool isFitted)
     {
         using var source = Open("a");
-        source.StartCompressing();
         await FillAsync(source, sharedBytes: 9_000);
         using var store = Open("b", new() { SpaceWait = isFitted ? new SpaceWait(static _ => { }) : null });
         using (var snapshot = source.TakeSnapshot())
@@ -82,29 +66,8 @@ public sealed class CompressionTests : IDisposable
             store.Fit(new(FileBytes: 1 << 20, long.MaxValue, MayRunOut: false));
         await store.DefragmentAsync();
 
-        Assert.True(store.Compresses);
         Assert.InRange(store.DiskBytes, 0, DataBytes / 5);
         Assert.InRange(store.SizeBytes.Total, DataBytes, DataBytes * 1.02);
-    }
-
-    [Theory]
-    [InlineData(false, ClusterVersion.Initial)]
-    [InlineData(true, ClusterVersion.Compression)]
-    public async Task A_restored_cluster_with_compressed_files_starts_at_the_version_that_allows_them(bool compresses, uint version)
-    {
-        using (var source = Open("a"))
-        {
-            if (compresses)
-                source.StartCompressing();
-            InitialState.MarkImported(source);
-            await FillAsync(source, sharedBytes: 9_000);
-        }
-
-        using var files = Open("a");
-        await InitialState.RestoreAsync(files, [new() { ID = 2 }], revisionBump: 0);
-
-        using var store = new ConcurrentStore(files);
-        Assert.Equal(version, AppliedRecord.Read(store).ClusterVersion);
     }
 
     private static byte[] Key(int number) => [IOrderedStore.ValueKeyspace, (byte)(number >> 8), (byte)number];

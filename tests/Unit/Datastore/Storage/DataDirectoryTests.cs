@@ -175,7 +175,7 @@ public sealed class DataDirectoryTests : IDisposable
     {
         Initialized().Dispose();
         var path = Path.Combine(Data, "identity");
-        var json = File.ReadAllLines(path)[0].Replace("\"version\":1", "\"version\":99", StringComparison.Ordinal);
+        var json = File.ReadAllLines(path)[0].Replace("\"version\":2", "\"version\":99", StringComparison.Ordinal);
         var checksum = Protocol.Crc32C.Compute(System.Text.Encoding.UTF8.GetBytes(json));
         File.WriteAllText(path, $"{json}\ncrc32c {checksum:x8}\n");
         Assert.Throws<Protocol.NewerDataException>(() => DataDirectory.Open(Data));

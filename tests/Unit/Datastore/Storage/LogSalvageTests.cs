@@ -32,7 +32,7 @@ public sealed class LogSalvageTests
     {
         var random = new Random(seed);
         var (disk, history, applied) = WriteRandomLog(random);
-        foreach (var name in disk.List().Where(_ => random.Next(5) == 0))
+        foreach (var name in disk.List().Where(name => disk[name].Length > 0 && random.Next(5) == 0))
         {
             var (bytes, offset) = (disk[name], random.Next(disk[name].Length));
             bytes[offset] ^= 0x10;
@@ -126,7 +126,7 @@ public sealed class LogSalvageTests
 
     private static void Damage(InMemoryDisk disk, ulong term, ulong index)
     {
-        var name = Assert.Single(disk.List());
+        var name = LogFormat.SegmentName(1);
         var bytes = disk[name];
         bytes[bytes.AsSpan().IndexOf(Data(term, index))] ^= 1;
         disk[name] = bytes;

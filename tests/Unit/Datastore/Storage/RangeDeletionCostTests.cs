@@ -50,7 +50,7 @@ public sealed class RangeDeletionCostTests : IDisposable
         {
             var family = database.ValueFamily ?? database.DefaultFamily;
             budget.LimitMerges(FullVolume.MergeBytes);
-            settings.Shape(database, FullVolume.FileBytes, compresses: false);
+            settings.Shape(database, FullVolume.FileBytes);
             batch.DeleteRange(family, Key(keyspace, Keys / 4), Key(keyspace, Keys / 4 * 3));
             database.Write(batch);
             Assert.False(database.TryCompact(family));
@@ -131,8 +131,14 @@ public sealed class RangeDeletionCostTests : IDisposable
     private static void Write(RocksStore files, IEnumerable<byte[]> keys, int valueBytes)
     {
         var batch = new OrderedBatch();
+        var random = new Random(1);
         foreach (var key in keys)
-            batch.Put(key, new byte[valueBytes]);
+        {
+            var value = new byte[valueBytes];
+            random.NextBytes(value);
+            batch.Put(key, value);
+        }
+
         files.Write(batch);
     }
 

@@ -19,10 +19,10 @@ public sealed class RangeDeletionTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Locks_and_queues_create_no_range_deletion()
+    public async Task Locks_and_queues_create_no_range_deletion()
     {
         using var files = Open();
-        using var store = new ConcurrentStore(files) { WritesRanges = true };
+        using var store = new ConcurrentStore(files);
         for (var number = 1; number <= 2_000; number++)
         {
             Apply(store, new LeaseGrantRequest { ID = number, TTL = 60 });
@@ -32,29 +32,24 @@ public sealed class RangeDeletionTests : IDisposable
             Apply(store, new DeleteRangeRequest { Key = Bytes("queue/"), RangeEnd = Bytes("queue0") });
         }
 
+        await files.FlushAsync();
         Assert.False(files.HasRangeDeletions);
     }
 
     [Theory]
-    [InlineData(1_000, ClusterVersion.Initial)]
-    [InlineData(1_001, ClusterVersion.RangeDeletions)]
-    public async Task A_restored_cluster_with_range_deletions_starts_at_the_version_that_allows_them(int deleted, uint version)
+    [InlineData(1_000, false)]
+    [InlineData(1_001, true)]
+    public async Task Only_a_large_delete_creates_a_range_deletion(int deleted, bool isRange)
     {
-        using (var source = Open())
-        using (var store = new ConcurrentStore(source) { WritesRanges = true })
-        {
-            InitialState.MarkImported(source);
-            for (var number = 0; number < deleted; number++)
-                Apply(store, new PutRequest { Key = Bytes($"a/{number}") });
-            Apply(store, new DeleteRangeRequest { Key = Bytes("a"), RangeEnd = Bytes("b") });
-            await source.FlushAsync();
-        }
-
         using var files = Open();
-        await InitialState.RestoreAsync(files, [new() { ID = 2 }], revisionBump: 0);
+        using var store = new ConcurrentStore(files);
+        for (var number = 0; number < deleted; number++)
+            Apply(store, new PutRequest { Key = Bytes($"a/{number}") });
 
-        using var restored = new ConcurrentStore(files);
-        Assert.Equal(version, AppliedRecord.Read(restored).ClusterVersion);
+        Apply(store, new DeleteRangeRequest { Key = Bytes("a"), RangeEnd = Bytes("b") });
+
+        await files.FlushAsync();
+        Assert.Equal(isRange, files.HasRangeDeletions);
     }
 
     [Fact]

@@ -68,10 +68,8 @@ public sealed class SegmentedLogTests
             Assert.True(model.Matches(Reopen(disk).Recovered));
         }, iter: 500);
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_crash_at_any_operation_leaves_a_log_prefix_that_includes_all_acknowledged_writes(bool renames) =>
+    [Fact]
+    public void A_crash_at_any_operation_leaves_a_log_prefix_that_includes_all_acknowledged_writes() =>
         Gen.Int.Seeded().Sample(seed =>
         {
             var random = new Random(seed);
@@ -89,11 +87,6 @@ public sealed class SegmentedLogTests
                         var batch = NextBatch(random, ref sequence, ref model, out possible);
                         log.Append(batch);
                         possible = [model];
-                        if (renames && random.Next(4) == 0)
-                        {
-                            log.UseCurrentNames();
-                        }
-
                         if (random.Next(4) == 0)
                         {
                             log.CompactUpTo(model.IdAt(model.Committed));
@@ -102,7 +95,7 @@ public sealed class SegmentedLogTests
                 }
                 catch (IOException)
                 {
-                    disk = random.Next(3) == 0 ? disk.Copy() : disk.Crash(random.Next, renamesAtomically: renames);
+                    disk = random.Next(3) == 0 ? disk.Copy() : disk.Crash(random.Next);
                 }
 
                 var (reopened, recovered) = Reopen(disk);
@@ -118,17 +111,14 @@ public sealed class SegmentedLogTests
         var (disk, ends) = ThreeFrames();
         for (var cut = ends[1]; cut < ends[2]; cut++)
         {
-            foreach (var zeroed in new[] { false, true })
-            {
-                var torn = disk.Copy();
-                var content = torn[Segment(1)];
-                torn[Segment(1)] = zeroed ? [.. content[..cut], .. new byte[content.Length - cut]] : content[..cut];
-                var (log, recovered) = Reopen(torn);
-                Assert.Equal(2, recovered.Entries.Count);
-                log.Append([Write(3, 3, 100)]);
-                log.Dispose();
-                Assert.Equal(3, Reopen(torn).Recovered.Entries.Count);
-            }
+            var torn = disk.Copy();
+            var content = torn[Segment(1)];
+            torn[Segment(1)] = [.. content[..cut], .. new byte[content.Length - cut]];
+            var (log, recovered) = Reopen(torn);
+            Assert.Equal(2, recovered.Entries.Count);
+            log.Append([Write(3, 3, 100)]);
+            log.Dispose();
+            Assert.Equal(3, Reopen(torn).Recovered.Entries.Count);
         }
     }
 
@@ -172,7 +162,7 @@ public sealed class SegmentedLogTests
     {
         var disk = NewDisk();
         var (log, _) = Reopen(disk);
-        for (ulong index = 1; disk.List().Count < 3; index++)
+        for (ulong index = 1; ListSegments(disk).Count < 3; index++)
         {
             log.Append([Write(index, index, 300)]);
         }
@@ -189,7 +179,7 @@ public sealed class SegmentedLogTests
     {
         var disk = NewDisk();
         var (log, _) = Reopen(disk);
-        for (ulong index = 1; disk.List().Count < 4; index++)
+        for (ulong index = 1; ListSegments(disk).Count < 4; index++)
         {
             log.Append([Write(index, index, 300)]);
         }
@@ -259,17 +249,12 @@ public sealed class SegmentedLogTests
     }
 
     [Fact]
-    public void With_the_current_names_no_segment_is_named_like_a_log_and_the_loss_of_any_is_found()
+    public void No_segment_is_named_like_a_log_and_the_loss_of_any_is_found()
     {
         var disk = NewDisk();
         var (log, _) = Reopen(disk);
         for (ulong index = 1; index <= 30; index++)
-        {
             log.Append([Write(index, index, 500)]);
-            if (index == 15)
-                log.UseCurrentNames();
-        }
-
         log.Dispose();
 
         Assert.All(ListSegments(disk), static name => Assert.EndsWith(".wal", name, StringComparison.Ordinal));
@@ -285,11 +270,10 @@ public sealed class SegmentedLogTests
     [Theory]
     [InlineData(100)]
     [InlineData(5_000)]
-    public void With_the_current_names_a_last_segment_that_has_been_cut_is_whole_or_rejected(int entryBytes)
+    public void A_last_segment_that_has_been_cut_is_whole_or_rejected(int entryBytes)
     {
         var disk = NewDisk();
         var (log, _) = Reopen(disk);
-        log.UseCurrentNames();
         for (ulong index = 1; index <= 3; index++)
             log.Append([Write(index, index, entryBytes)]);
         log.Dispose();
@@ -308,16 +292,14 @@ public sealed class SegmentedLogTests
     }
 
     [Fact]
-    public void Continues_after_its_temporary_file_and_a_segment_that_awaits_its_new_name_have_been_removed()
+    public void Continues_after_its_temporary_file_has_been_removed()
     {
         var disk = NewDisk();
         var (log, _) = Reopen(disk);
         log.Append([Write(1, 1, 3_000)]);
         log.PrepareNextSegment();
-        foreach (var name in disk.List())
-            disk.Delete(name);
+        disk.Delete(LogFormat.PreparedName);
 
-        log.UseCurrentNames();
         log.Append([Write(2, 2, 3_000)]);
         log.Dispose();
 

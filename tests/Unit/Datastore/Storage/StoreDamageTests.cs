@@ -102,9 +102,16 @@ public sealed class StoreDamageTests : IDisposable
 
     private async Task<RocksStore> FillAsync(string name)
     {
-        var (store, batch) = (Open(name), new OrderedBatch());
+        var (store, batch, random) = (Open(name), new OrderedBatch(), new Random(1));
         foreach (var key in Enumerable.Range(10, 90).SelectMany(number => new[] { $"k{number}", $"V{number}" }))
-            batch.Put(Encoding.ASCII.GetBytes(key), Encoding.ASCII.GetBytes($"<{key}>".PadRight(1000)));
+        {
+            // A value that cannot be compressed appears in the file as it is.
+            var value = new byte[10_000];
+            random.NextBytes(value);
+            Encoding.ASCII.GetBytes($"<{key}>", value);
+            batch.Put(Encoding.ASCII.GetBytes(key), value);
+        }
+
         store.Write(batch);
         await store.FlushAsync();
         return store;

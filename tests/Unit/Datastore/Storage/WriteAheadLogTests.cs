@@ -131,8 +131,10 @@ public sealed class WriteAheadLogTests
         var (log, _) = WriteAheadLog.Open(_disk, Options, Identity);
         var deleting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var resume = new ManualResetEventSlim();
-        _disk.OnDelete = () =>
+        _disk.OnDelete = name =>
         {
+            if (LogFormat.SegmentNumber(name) is null)
+                return;
             deleting.TrySetResult();
             resume.Wait();
         };
@@ -147,7 +149,7 @@ public sealed class WriteAheadLogTests
         resume.Set();
         log.Dispose();
 
-        Assert.Equal(3, _disk.List().Count);
+        Assert.Equal(3, _disk.List().Count(static name => LogFormat.SegmentNumber(name) is not null));
         foreach (var disk in new[] { _disk, crashed })
         {
             var entries = SegmentedLog.Open(disk, Options, Identity).Recovered.Entries;
@@ -160,8 +162,10 @@ public sealed class WriteAheadLogTests
     {
         var (log, _) = WriteAheadLog.Open(_disk, Options, Identity);
         var deletions = 0;
-        _disk.OnDelete = () =>
+        _disk.OnDelete = name =>
         {
+            if (LogFormat.SegmentNumber(name) is null)
+                return;
             if (++deletions == 1) throw new IOException("deletion failed");
         };
         ulong last = 0;

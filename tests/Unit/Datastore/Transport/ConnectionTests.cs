@@ -178,7 +178,9 @@ public sealed class ConnectionTests
                 accepted.Add(connection);
                 Assert.Equal(PeerConnection.Preface.ToArray(), await connection.ReadBytesAsync(PeerConnection.Preface.Length));
                 Assert.Equal(Two.Value, (await connection.ReadAsync(PeerFrame.Parser))!.To);
-                await connection.SendAsync(RawConnection.Frame(new PeerReply { ClusterId = 7, MemberId = Two.Value, DirectoryId = 2 }));
+                var versions = PeerVersions.Own(Options(Two));
+                var reply = new PeerReply { ClusterId = 7, MemberId = Two.Value, DirectoryId = 2, Versions = versions };
+                await connection.SendAsync(RawConnection.Frame(reply));
             }
         }
 

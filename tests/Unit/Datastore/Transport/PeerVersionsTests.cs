@@ -10,17 +10,18 @@ namespace Raft.Transport.Tests;
 public sealed class PeerVersionsTests
 {
     [Theory]
-    [InlineData(2, 0, 0, 0, "0.0.1 supports at most cluster version 1, but ours needs at least 2")]
-    [InlineData(2, 1, 0, 0, null)]
-    [InlineData(3, 1, 0, 0, "0.1.0 supports at most cluster version 2, but ours needs at least 3")]
-    [InlineData(2, 1, 3, 99, null)]
-    [InlineData(3, 1, 98, 99, "but theirs needs at least 98")]
-    public async Task Accepts_a_caller_only_if_the_ranges_overlap(uint current, ulong directory, uint min, uint max, string? refusal)
+    [InlineData(9, 0, 0, "0.1.0 or earlier supports at most cluster version 2, but ours needs at least 9")]
+    [InlineData(9, 2, 8, "theirs supports at most cluster version 8, but ours needs at least 9")]
+    [InlineData(9, 2, 9, null)] // a new member of the last release, which has not received the state yet
+    [InlineData(10, 9, 9, "theirs supports at most cluster version 9, but ours needs at least 10")]
+    [InlineData(9, 9, 99, null)]
+    [InlineData(9, 98, 99, "but theirs needs at least 98")]
+    public async Task Accepts_a_caller_only_if_the_ranges_overlap(uint current, uint min, uint max, string? refusal)
     {
         await using var two = await TestPeer.StartAsync(Options(Two) with { SoftwareVersion = "ours", GetClusterVersion = () => current });
         using var connection = await RawConnection.OpenAsync(two);
         var hello = RawConnection.Hello(two);
-        (hello.DirectoryId, hello.Versions) = (directory, max == 0 ? null : new() { Min = min, Max = max, Software = "theirs" });
+        (hello.DirectoryId, hello.Versions) = (1, max == 0 ? null : new() { Min = min, Max = max, Software = "theirs" });
 
         await connection.SendAsync([.. PeerConnection.Preface, .. RawConnection.Frame(hello)]);
 

@@ -162,13 +162,6 @@ public sealed class AuthPermissionTests
     }
 
     [Fact]
-    public void A_password_stamp_needs_cluster_version_7()
-    {
-        Assert.Equal(7u, Protocol.ClusterVersion.RequiredBy(new() { Put = Put("a"), Identity = new() { PasswordStamp = 0 } }));
-        Assert.Equal(7u, Protocol.ClusterVersion.RequiredBy(new() { GrantToken = new() { PasswordStamp = 1 } }));
-    }
-
-    [Fact]
     public void A_view_enforces_the_permissions_in_effect_when_it_was_opened()
     {
         _fixture.Do(Put("r1"));

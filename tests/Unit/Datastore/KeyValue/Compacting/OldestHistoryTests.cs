@@ -19,7 +19,6 @@ public sealed class OldestHistoryTests : IDisposable
         for (var minute = 0; minute < 100; minute++)
         {
             var transaction = _store.Begin();
-            transaction.RecordsTimes = true;
             transaction.Apply(new()
             {
                 TimeUnixMs = Start + (minute * Minute),

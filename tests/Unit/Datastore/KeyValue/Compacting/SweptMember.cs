@@ -2,6 +2,7 @@
 
 using Raft.InMemory;
 using Raft.KeyValue.Layout;
+using Raft.KeyValue.Migration;
 using Raft.KeyValue.Ports;
 using Raft.Protocol;
 using Raft.Protocol.V1;
@@ -19,7 +20,7 @@ internal sealed class SweptMember(List<Command> log, StoreSizes sizes, int upgra
 
     public InMemoryOrderedStore Disk { get; } = new();
 
-    public ConcurrentStore Store => _store ??= new(this, sizes: sizes);
+    public ConcurrentStore Store => _store ??= new(this, sizes: sizes) { WritesRanges = false };
 
     /// <summary>The keyspaces in which ranges have been deleted.</summary>
     public HashSet<char> RangeKeyspaces { get; } = [];
@@ -36,10 +37,9 @@ internal sealed class SweptMember(List<Command> log, StoreSizes sizes, int upgra
     public void CatchUp()
     {
         var transaction = Store.Begin();
-        transaction.RecordsTimes = true;
         for (; _applied < log.Count; _applied++)
             Assert.Null(transaction.Apply(log[_applied]).Error);
-        transaction.UpgradeFormat(_applied >= upgradeAt ? ClusterVersion.Latest : ClusterVersion.Initial);
+        transaction.UpgradeFormat(_applied >= upgradeAt ? ClusterVersion.Latest : FormerVersions.Unrecorded);
         Store.Commit(transaction);
         Store.WritesRanges = mayWriteRanges && _applied >= upgradeAt;
     }

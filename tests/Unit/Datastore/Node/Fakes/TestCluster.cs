@@ -75,14 +75,6 @@ internal sealed class TestCluster
         return this;
     }
 
-    /// <summary>Raises the cluster version, which needs a leader.</summary>
-    public TestCluster UseLatestVersion()
-    {
-        Complete(Leader.Node.RaiseClusterVersionAsync(default));
-        Tick();
-        return this;
-    }
-
     /// <summary>Runs all members and delivers all messages until there is nothing left to do before the next tick.</summary>
     public void Settle()
     {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.KeyValue.Writing;
+using Raft.KeyValue.Migration;
+using Raft.Server.BackgroundTasks;
 using Raft.Server.Space;
 using Raft.Serving;
 using Raft.Storage.Ordered;
 
-namespace Raft.Server.BackgroundTasks;
+namespace Raft.Server.Migration;
 
 /// <summary>
 /// Converts the store to format 5 while the member serves requests. It reclaims the old copies of each part before it converts the next,

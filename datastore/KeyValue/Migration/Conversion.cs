@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue.Layout;
+using Raft.KeyValue.Writing;
 
-namespace Raft.KeyValue.Writing;
+namespace Raft.KeyValue.Migration;
 
 /// <summary>The keys of the ordered store that one step of the conversion has examined.</summary>
 /// <param name="End">The exclusive end.</param>

@@ -4,7 +4,7 @@ using Raft.KeyValue.Reading;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
 
-namespace Raft.KeyValue.ReleasedLogs;
+namespace Raft.KeyValue.Migration;
 
 /// <summary>
 /// The sizes of the key-value pairs that a transaction puts, in both branches and at all nesting levels. Lookups take logarithmic time.

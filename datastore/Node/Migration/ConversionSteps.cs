@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.KeyValue.Writing;
+using Raft.KeyValue.Migration;
+using Raft.Node.Applying;
 using Raft.Node.Inputs;
 using Raft.Serving;
 
-namespace Raft.Node.Applying;
+namespace Raft.Node.Migration;
 
 /// <summary>Runs the steps that convert the store to its latest format. They need the event loop, which is the only writer.</summary>
 internal sealed class ConversionSteps(NodeOptions options, ConcurrentStore store, Inbox inbox, ApplyQueue queue)

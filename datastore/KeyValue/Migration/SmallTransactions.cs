@@ -2,7 +2,7 @@
 
 using Raft.Protocol.Etcd;
 
-namespace Raft.KeyValue.ReleasedLogs;
+namespace Raft.KeyValue.Migration;
 
 /// <summary>The transactions that release 0.1.0 regarded as small. Unlike that of admission, this definition is frozen.</summary>
 internal static class SmallTransactions

@@ -8,7 +8,7 @@ using Raft.KeyValue.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
-namespace Raft.KeyValue.ReleasedLogs;
+namespace Raft.KeyValue.Migration;
 
 /// <summary>
 /// Enforces <see cref="Command.CostLimit"/>, which only release 0.1.0 proposes. The formula decides whether the entries in that

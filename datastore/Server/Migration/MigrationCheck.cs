@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Consensus;
+using Raft.Node.Migration;
+using Raft.Protocol;
+using Raft.Server.Options;
+using Raft.Storage;
+using Raft.Transport;
+
+namespace Raft.Server.Migration;
+
+/// <summary>
+/// Decides whether a data directory below the oldest supported cluster version may be migrated. A migration cannot be undone, and a
+/// migrated member cannot work with the others until they are migrated too.
+/// </summary>
+internal static class MigrationCheck
+{
+    /// <exception cref="CannotStartException">It may not. Nothing was changed.</exception>
+    public static async Task RunAsync(DataDirectory directory, ServerOptions options, PeerOptions peers, CancellationToken cancellation)
+    {
+        if (options.HoldClusterVersion)
+        {
+            throw Refuse(directory, "--hold-cluster-version is set", "remove the hold, stop all members");
+        }
+
+        var identity = directory.Identity!;
+        string[] urls =
+        [
+            .. options.InitialCluster.Select(static member => member.PeerUrl),
+            .. identity.InitialMembers.SelectMany(static member => member.PeerUrls),
+            .. ReadPeerUrls(directory),
+        ];
+        if (await OlderPeers.FindAsync(identity.ClusterId, [.. urls.Distinct()], peers, cancellation) is { } peer)
+        {
+            throw Refuse(directory, peer, "stop all members");
+        }
+    }
+
+    /// <summary>The settings and the identity lack the members that have joined later.</summary>
+    private static List<string> ReadPeerUrls(DataDirectory directory)
+    {
+        try
+        {
+            using var remains = directory.Inspect();
+            return [.. KnownMembers.Read(remains.ReadStored, applied => ReadLog(remains, applied)).SelectMany(member => member.PeerURLs)];
+        }
+        catch (IOException)
+        {
+            return []; // the store has never been created, or the start reports its damage
+        }
+    }
+
+    private static IEnumerable<LogEntry> ReadLog(DirectoryRemains remains, EntryId applied)
+    {
+        var log = remains.OpenLog(applied);
+        var committed = log.ReadCommitted(isOwner: static _ => true).ToList();
+        return committed.Concat(log.Uncommitted);
+    }
+
+    private static CannotStartException Refuse(DataDirectory directory, string obstacle, string preparation) => new(
+        $"The data directory '{directory.Path}' has cluster version {directory.ClusterVersion} and must be migrated to "
+        + $"{ClusterVersion.Oldest}, but {obstacle}. Nothing was changed, so the previous release still opens it. To upgrade one member at "
+        + $"a time, first run 0.8.0 on all members, without a hold, until the cluster version is {ClusterVersion.Oldest}. To upgrade "
+        + $"directly, {preparation}, and start them with this release.");
+}
