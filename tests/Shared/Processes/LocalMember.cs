@@ -5,7 +5,6 @@ namespace Raft.Processes;
 /// <summary>A member on this machine, with its own ports and data. It may be running or stopped.</summary>
 public sealed class LocalMember(string name, string dataDirectory)
 {
-    private readonly int _peerPort = FreePort.Take();
     private readonly int _metricsPort = FreePort.Take();
 
     public string Name => name;
@@ -20,7 +19,9 @@ public sealed class LocalMember(string name, string dataDirectory)
 
     public string PeerScheme { get; set; } = Uri.UriSchemeHttp;
 
-    public string PeerUrl => $"{PeerScheme}://127.0.0.1:{_peerPort}";
+    public string PeerAddress { get; set; } = $"127.0.0.1:{FreePort.Take()}";
+
+    public string PeerUrl => $"{PeerScheme}://{PeerAddress}";
 
     /// <summary>The URL at which the other members reach this one, if it is not <see cref="PeerUrl"/>.</summary>
     public string? AdvertisedPeerUrl { get; set; }

@@ -116,19 +116,6 @@ public sealed class PromotionTests
     }
 
     [Fact]
-    public async Task A_source_below_the_cluster_version_is_followed_but_must_be_upgraded_for_a_promotion()
-    {
-        await using var pair = new StandbyPair(isEtcd: false);
-        pair.Source.Program = pair.Source.Program.With("--hold-cluster-version");
-        await pair.StartSourceAsync();
-        await pair.FollowAsync();
-
-        Assert.Matches("must be upgraded to cluster version 8", (await pair.PromoteAsync(expected: 75)).Error);
-        await PutAsync(pair.SourceCalls, "key");
-        await pair.AssertCaughtUpAsync();
-    }
-
-    [Fact]
     public async Task A_running_member_of_etcd_prevents_the_promotion_even_if_the_endpoints_omit_it()
     {
         await using var pair = new StandbyPair(isEtcd: true, sourceSize: 2);

@@ -52,7 +52,7 @@ internal static class FixtureWriter
         await TarFile.CreateFromDirectoryAsync(folder, archive, includeBaseDirectory: false);
     }
 
-    private static async Task FlushAsync(GrpcChannel channel) =>
+    public static async Task FlushAsync(GrpcChannel channel) =>
         await new Maintenance.MaintenanceClient(channel).DefragmentAsync(new(), await SampleData.LogInAsync(channel));
 
     private static async Task AddAndRemovePeerAsync(LocalCluster cluster)
@@ -128,7 +128,7 @@ internal static class FixtureWriter
     }
 
     /// <summary>Omits RocksDB's diagnostic logs, which describe the machine.</summary>
-    private static void Copy(string source, string target)
+    public static void Copy(string source, string target)
     {
         Directory.CreateDirectory(target);
         foreach (var entry in new DirectoryInfo(source).EnumerateFileSystemInfos())

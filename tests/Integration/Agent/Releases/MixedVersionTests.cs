@@ -4,7 +4,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
-using Raft.Storage.Ordered;
 
 namespace Raft.Agent.Tests.Releases;
 
@@ -37,59 +36,22 @@ public sealed class MixedVersionTests
         Assert.True(exists, $"{release.Fixture} was missing and has been written; check it in");
     }
 
-    [Fact]
-    public async Task Refuses_members_of_the_first_release_and_has_all_data_once_they_are_upgraded()
-    {
-        await using var cluster = await LocalCluster.StartAsync(new Release(Release.First).Server, size: 3);
-        var leader = await cluster.WaitForLeaderAsync();
-        var first = cluster.Members.First(member => member != leader);
-        await SampleData.WriteAsync(cluster.GetChannel(leader), round: 1);
-        await SampleData.DisableAuthenticationAsync(cluster.GetChannel(first));
-
-        await first.Process!.TerminateAsync();
-        await ReplaceAsync(cluster, first, ServerProgram.Raft);
-        foreach (var member in new[] { first, leader })
-        {
-            await Until.TrueAsync($"{member.Name} names both versions", () => member.Process!.Output.Contains(
-                "incompatible versions: 0.0.1 supports at most cluster version 1, but 0.", StringComparison.Ordinal));
-        }
-
-        var (kv, key) = (new KV.KVClient(cluster.GetChannel(first)), ByteString.CopyFromUtf8("1/once"));
-        var refusal = await Assert.ThrowsAsync<RpcException>(() => kv.RangeAsync(new() { Key = key, Serializable = true }).ResponseAsync);
-        Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
-
-        await new Auth.AuthClient(cluster.GetChannel(leader)).AuthEnableAsync(new());
-        await SampleData.WriteAsync(cluster.GetChannel(leader), round: 2);
-        var expected = await SampleData.DescribeAsync(cluster.GetChannel(leader));
-        foreach (var member in cluster.Members.Except([first]))
-            await ReplaceAsync(cluster, member, ServerProgram.Raft);
-        await AssertAllHaveAsync(cluster, expected);
-    }
-
     [Theory]
-    [InlineData(Release.Second, 65)]
-    [InlineData(Release.Third, 76)]
-    [InlineData(Release.Fourth, 76)]
-    [InlineData(Release.Fifth, 76)]
-    [InlineData(Release.Sixth, 76)]
-    [InlineData(Release.Seventh, 76)]
-    [InlineData(Release.Eighth, 76)]
-    [InlineData(Release.Ninth, 76)]
-    public async Task Upgrades_and_rolls_back_until_the_version_rises(string release, int exitCode)
+    [InlineData(Release.Eighth)]
+    [InlineData(Release.Ninth)]
+    public async Task Upgrades_and_rolls_back_until_the_version_rises(string release)
     {
-        var hasSpareLog = release is not (Release.Second or Release.Third or Release.Fourth);
-        var old = new Release(release).Server.With(hasSpareLog ? ["--log-retention=0"] : []);
+        var old = new Release(release).Server.With("--log-retention=0");
         await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
-        if (release is not (Release.Second or Release.Third))
-            await cluster.WaitForLatestVersionAsync();
+        await cluster.WaitForLatestVersionAsync();
         await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog);
 
         var last = cluster.Members[2];
         await cluster.WaitForLatestVersionAsync();
         await last.Process!.TerminateAsync();
         await ReplaceAsync(cluster, last, old);
-        Assert.Equal(exitCode, await last.Process.WaitForExitAsync());
-        Assert.Matches("Start the version that wrote|A newer version of this software wrote", last.Process.Output);
+        Assert.Equal(76, await last.Process.WaitForExitAsync());
+        Assert.Matches("A newer version of this software wrote", last.Process.Output);
     }
 
     [Fact]
@@ -135,6 +97,7 @@ public sealed class MixedVersionTests
     public async Task Reads_on_old_and_new_members_see_all_acknowledged_writes_under_each_leader(int upgraded)
     {
         await using var cluster = await LocalCluster.StartAsync(new Release(Release.Eighth).Server, size: 3);
+        await cluster.WaitForLatestVersionAsync();
         foreach (var member in cluster.Members.Take(upgraded))
         {
             await ReplaceAsync(cluster, member, ServerProgram.Raft);
@@ -160,14 +123,10 @@ public sealed class MixedVersionTests
         }
     }
 
-    /// <summary>Before cluster version 7, a change of the roles rejects the writes that are in flight.</summary>
     [Theory]
-    [InlineData(Release.Fifth, true)]
-    [InlineData(Release.Sixth, false)]
-    [InlineData(Release.Seventh, false)]
-    [InlineData(Release.Eighth, false)]
-    [InlineData(Release.Ninth, false)]
-    public async Task Old_and_new_members_keep_the_same_data_while_users_change_under_writes(string release, bool rejectsWrites)
+    [InlineData(Release.Eighth)]
+    [InlineData(Release.Ninth)]
+    public async Task Old_and_new_members_keep_the_same_data_while_users_change_under_writes(string release)
     {
         await using var cluster = await LocalCluster.StartAsync(new Release(release).Server, size: 3);
         await cluster.WaitForLatestVersionAsync();
@@ -176,7 +135,6 @@ public sealed class MixedVersionTests
         await ReplaceAsync(cluster, cluster.Members[0], ServerProgram.Raft.With("--hold-cluster-version"));
         await cluster.WaitUntilReadyAsync();
         var root = await SampleData.LogInAsync(cluster.GetChannel(cluster.Members[0]));
-        var rejected = 0;
 
         await Parallel.ForAsync(0, 900, new ParallelOptions { MaxDegreeOfParallelism = 12 }, async (number, stop) =>
         {
@@ -184,26 +142,21 @@ public sealed class MixedVersionTests
             Task call = number % 10 == 0
                 ? new Auth.AuthClient(channel).RoleAddAsync(new() { Name = $"{number}" }, root, null, stop).ResponseAsync
                 : new KV.KVClient(channel).PutAsync(new() { Key = ByteString.CopyFromUtf8($"{number}") }, root, null, stop).ResponseAsync;
-            if (await Record.ExceptionAsync(() => call) is RpcException { Status.Detail: "etcdserver: revision of auth store is old" })
-                Interlocked.Increment(ref rejected);
-            else
-                await call;
+            await call;
         });
 
-        Assert.Equal(rejectsWrites, rejected > 0);
         await AssertAllHaveAsync(cluster, await SampleData.DescribeAsync(cluster.GetChannel(cluster.Members[1])));
     }
 
     [Fact]
-    public async Task Old_and_new_members_keep_equal_hashes_through_sweeps_and_only_the_new_version_writes_ranges()
+    public async Task Old_and_new_members_keep_equal_hashes_through_sweeps()
     {
-        var (old, held) = (new Release(Release.Sixth).Server, ServerProgram.Raft.With("--hold-cluster-version"));
+        var (old, held) = (new Release(Release.Ninth).Server, ServerProgram.Raft.With("--hold-cluster-version"));
         await using var cluster = await LocalCluster.StartAsync(old, size: 3);
         await cluster.WaitForLatestVersionAsync();
         var member = cluster.Members[0];
         await RestartAsync(member, held);
         await SweepUnderLoadAsync(cluster);
-        Assert.False(await HasRangeDeletionsAsync());
 
         await RestartAsync(member, old);
         await SweepUnderLoadAsync(cluster);
@@ -211,27 +164,19 @@ public sealed class MixedVersionTests
         foreach (var next in cluster.Members)
             await RestartAsync(next, ServerProgram.Raft);
         await cluster.WaitForLatestVersionAsync();
-        await SweepUnderLoadAsync(cluster, compacts: false); // a merge could remove the ranges
-        Assert.True(await HasRangeDeletionsAsync());
+        await SweepUnderLoadAsync(cluster);
 
         async Task RestartAsync(LocalMember restarted, ServerProgram program)
         {
             await ReplaceAsync(cluster, restarted, program);
             await cluster.WaitUntilReadyAsync();
         }
-
-        async Task<bool> HasRangeDeletionsAsync()
-        {
-            await member.Process!.TerminateAsync();
-            using var files = RocksStore.Open(Path.Combine(member.DataDirectory, "store"), cluster.Folder, new());
-            return files.HasRangeDeletions;
-        }
     }
 
     [Fact]
-    public async Task The_fourth_release_ignores_the_spare_log_and_catches_up_from_that_of_others()
+    public async Task Old_and_new_members_catch_up_from_the_spare_log_of_others()
     {
-        var (old, current) = (new Release(Release.Fourth).Server, ServerProgram.Raft.With("--hold-cluster-version"));
+        var (old, current) = (new Release(Release.Ninth).Server, ServerProgram.Raft.With("--hold-cluster-version"));
         await using var cluster = await LocalCluster.StartAsync(old, size: 3);
         await cluster.WaitForLatestVersionAsync();
         await RollAsync(cluster, current);
@@ -259,7 +204,7 @@ public sealed class MixedVersionTests
     }
 
     /// <summary>Deletes, revokes and compacts thousands of keys while a client recreates some. Compares hashes all the while.</summary>
-    private static async Task SweepUnderLoadAsync(LocalCluster cluster, bool compacts = true)
+    private static async Task SweepUnderLoadAsync(LocalCluster cluster)
     {
         const int Keys = 3_000;
         var channel = cluster.GetChannel(cluster.Members[0]);
@@ -272,8 +217,7 @@ public sealed class MixedVersionTests
         {
             await kv.DeleteRangeAsync(new() { Key = Put(0).Key, RangeEnd = Put(Keys).Key });
             await leases.LeaseRevokeAsync(new() { ID = lease });
-            if (compacts)
-                await kv.CompactAsync(new() { Revision = (await kv.PutAsync(Put(0))).Header.Revision, Physical = true });
+            await kv.CompactAsync(new() { Revision = (await kv.PutAsync(Put(0))).Header.Revision, Physical = true });
         });
         for (var (random, remaining) = (new Random(1), 5); remaining > 0; remaining -= bulk.IsCompleted ? 1 : 0)
         {

@@ -88,30 +88,31 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_standby_of_the_sixth_release_records_no_progress_until_its_version_is_raised()
+    public async Task A_migrated_standby_records_the_progress_of_its_comparison()
     {
         UseDirectory(Release.Sixth, "standby");
-        var program = ServerProgram.Raft with { ReadyPath = "/readyz/follows_leader?voter" };
-        _cluster.Program = program.With("--hold-cluster-version");
+        _cluster.Program = ServerProgram.Raft with { ReadyPath = "/readyz/follows_leader?voter" };
         await StartAsync();
         var channel = _cluster.GetChannel(Member);
+        var (status, root) = (await SampleData.ReadStandbyAsync(channel), await SampleData.LogInAsync(channel));
 
-        Assert.Equal(ClusterVersion.Standby, (await ReportAsync(progress: null)).ClusterVersion);
-        Assert.Equal(StatusCode.FailedPrecondition, (await Assert.ThrowsAsync<RpcException>(() => ReportAsync(new()))).StatusCode);
+        var changed = await new Standby.StandbyClient(channel).ChangeAsync(
+            new() { ClusterId = status.Header.ClusterId, Report = new() { Report = new() { Comparison = new() } } }, root);
 
-        await Member.Process!.TerminateAsync();
-        await Member.Process.DisposeAsync();
-        _cluster.Program = program;
+        Assert.NotNull(changed.State.Report.Comparison);
+    }
+
+    [Fact]
+    public async Task The_history_says_that_an_early_release_has_recorded_no_times()
+    {
+        UseDirectory(Release.Second, "stopped");
         await StartAsync();
-        await _cluster.WaitForLatestVersionAsync();
-        Assert.NotNull((await ReportAsync(new())).State.Report.Comparison);
 
-        async Task<StandbyStatus> ReportAsync(ComparisonProgress? progress)
-        {
-            var (status, root) = (await SampleData.ReadStandbyAsync(channel), await SampleData.LogInAsync(channel));
-            return await new Standby.StandbyClient(channel).ChangeAsync(
-                new() { ClusterId = status.Header.ClusterId, Report = new() { Report = new() { Comparison = progress } } }, root);
-        }
+        await using var history = ChildProcess.Start(
+            ServerProgram.Raft.Path, ["history", "2/once", $"--endpoints={Member.ClientUrl}", "--user=root:secret"]);
+
+        Assert.Equal(0, await history.WaitForExitAsync());
+        Assert.Matches("unknown +Create", history.Output);
     }
 
     [Fact]

@@ -10,10 +10,6 @@ namespace Raft.Agent.Tests.Releases;
 public sealed class ReleasedStandbyTests
 {
     [Theory]
-    [InlineData(Release.Sixth, false)]
-    [InlineData(Release.Sixth, true)]
-    [InlineData(Release.Seventh, false)]
-    [InlineData(Release.Seventh, true)]
     [InlineData(Release.Eighth, false)]
     [InlineData(Release.Eighth, true)]
     [InlineData(Release.Ninth, false)]
@@ -52,5 +48,18 @@ public sealed class ReleasedStandbyTests
 
         Assert.Equal(revision + 1, await PutAsync(pair.StandbyCalls, "after"));
         Assert.Equal(3, (await ListAsync(pair.StandbyCalls)).Count);
+    }
+
+    [Fact]
+    public async Task A_source_below_the_oldest_version_is_followed_but_must_be_upgraded_for_a_promotion()
+    {
+        await using var pair = new StandbyPair(isEtcd: false);
+        pair.Source.Program = pair.Source.Program.With("--hold-cluster-version") with { Path = new Release(Release.Ninth).Server.Path };
+        await pair.StartSourceAsync();
+        await pair.FollowAsync();
+
+        Assert.Matches("must be upgraded to cluster version 9", (await pair.PromoteAsync(expected: 75)).Error);
+        await PutAsync(pair.SourceCalls, "key");
+        await pair.AssertCaughtUpAsync();
     }
 }

@@ -28,7 +28,6 @@ public sealed partial class SalvageGuideTests
         var states = await WriteAsync(cluster);
         if (end == "killed after noticing")
         {
-            await Until.TrueAsync("the segments are renamed", () => ListLogs("*.log") is []);
             ListLogs("*.wal").ForEach(File.Delete);
             await Until.TrueAsync("all report the loss", () => cluster.Members.TrueForAll(
                 static member => member.Process!.Output.Contains("has been removed", StringComparison.Ordinal)));

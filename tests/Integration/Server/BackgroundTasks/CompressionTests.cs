@@ -15,19 +15,14 @@ public sealed class CompressionTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Starts_with_the_cluster_version_and_changes_neither_the_size_nor_the_hash()
+    public async Task Changes_neither_the_size_nor_the_hash()
     {
-        await using var cluster = await LocalCluster.StartAsync(1, "--hold-cluster-version");
+        await using var cluster = await LocalCluster.StartAsync(1);
         var (member, maintenance) = (cluster.Members[0], new Maintenance.MaintenanceClient(cluster.GetChannel(cluster.Members[0])));
         for (var number = 0; number < Values; number++)
             await PutZerosAsync(cluster, number);
-        await maintenance.DefragmentAsync(new(), cancellationToken: Stop);
         var hash = (await maintenance.HashKVAsync(new(), cancellationToken: Stop)).Hash;
-        Assert.InRange(GetFileBytes(member), DataBytes, DataBytes * 1.1);
 
-        await member.Process!.TerminateAsync();
-        cluster.Program = ServerProgram.Raft;
-        cluster.Start(member);
         await LocalCluster.WaitUntilAsync("the values are compressed", member, async () =>
         {
             await maintenance.DefragmentAsync(new(), cancellationToken: Stop);

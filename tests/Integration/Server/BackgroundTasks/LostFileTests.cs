@@ -12,21 +12,15 @@ public sealed class LostFileTests
     private static readonly ByteString Key = ByteString.CopyFromUtf8("key");
 
     [Fact]
-    public async Task The_segments_keep_their_former_names_while_the_version_is_held_and_then_survive_a_cleanup_of_logs()
+    public async Task The_segments_survive_a_cleanup_of_logs()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 1, "--hold-cluster-version");
         var member = cluster.Members[0];
         await Kv(cluster, member).PutAsync(new() { Key = Key });
-        await member.Process!.TerminateAsync();
-        Assert.Empty(Find(member, "*.wal"));
 
-        cluster.Program = ServerProgram.Raft;
-        cluster.Start(member);
-        await cluster.WaitUntilReadyAsync();
-        await AwaitCurrentNamesAsync(cluster);
         Array.ForEach(Find(member, "*.log"), File.Delete);
         await Kv(cluster, member).PutAsync(new() { Key = Key });
-        await member.Process.KillAsync();
+        await member.Process!.KillAsync();
         cluster.Restart(member);
         await cluster.WaitUntilReadyAsync();
 
@@ -37,7 +31,6 @@ public sealed class LostFileTests
     public async Task Members_that_have_all_lost_their_logs_report_it_keep_serving_and_flush_their_stores()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 3);
-        await AwaitCurrentNamesAsync(cluster);
         var leader = await cluster.WaitForLeaderAsync();
         await Kv(cluster, leader).PutAsync(new() { Key = Key, Value = ByteString.CopyFromUtf8("<before>") });
 
@@ -90,9 +83,6 @@ public sealed class LostFileTests
         Assert.Contains("has been removed", member.Process.Output, StringComparison.Ordinal);
         await Kv(cluster, other).PutAsync(new() { Key = Key });
     }
-
-    private static Task AwaitCurrentNamesAsync(LocalCluster cluster) =>
-        Until.TrueAsync("the segments are renamed", () => cluster.Members.TrueForAll(static member => Find(member, "*.wal").Length > 0));
 
     private static string[] Find(LocalMember member, string pattern, string folder = "") =>
         Directory.GetFiles(Path.Combine(member.DataDirectory, folder), pattern, SearchOption.AllDirectories);

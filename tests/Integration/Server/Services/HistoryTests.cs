@@ -35,11 +35,11 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public async Task No_times_are_stored_while_the_cluster_version_is_held()
+    public async Task Times_are_stored_from_the_first_write_even_while_the_cluster_version_is_held()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--hold-cluster-version");
         await new KV.KVClient(cluster.GetChannel(cluster.Members[0])).PutAsync(new() { Key = Bytes("a") });
-        Assert.Matches("2 +unknown +Create", await RunAsync(cluster.Members[0], "a"));
+        Assert.Matches(@"2 +20\S+Z +Create", await RunAsync(cluster.Members[0], "a"));
         Assert.Matches("No changes since .* add --prefix", await RunAsync(cluster.Members[0], "b", "--since=1m"));
     }
 

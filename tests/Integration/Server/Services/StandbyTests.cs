@@ -56,7 +56,7 @@ public sealed class StandbyTests : IAsyncLifetime
 
     [Fact]
     public async Task It_starts_at_the_cluster_version_that_the_agent_needs() =>
-        Assert.Equal(Protocol.ClusterVersion.StandbyProgress, (await Client.StatusAsync(new())).ClusterVersion);
+        Assert.Equal(Protocol.ClusterVersion.Oldest, (await Client.StatusAsync(new())).ClusterVersion);
 
     [Fact]
     public async Task A_stalled_standby_is_promoted_by_force_only_once_and_only_after_its_source_has_fallen_silent()

@@ -52,14 +52,13 @@ public sealed class TenantTests
     }
 
     [Fact]
-    public async Task A_quota_waits_for_the_cluster_version()
+    public async Task A_quota_works_while_the_cluster_version_is_held()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--hold-cluster-version");
 
         var (code, output) = await ServerCommand.RunAsync("tenants", "quota", "a", "--keys=1", $"--endpoints={cluster.Endpoints}");
 
-        Assert.Equal(1, code);
-        Assert.Contains("needs a higher cluster version", output, StringComparison.Ordinal);
+        Assert.True(code == 0, output);
     }
 
     [Fact]
