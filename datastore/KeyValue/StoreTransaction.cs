@@ -111,22 +111,14 @@ public sealed class StoreTransaction
     internal long Steps => _overlay.Steps;
 
     /// <summary>Whether <see cref="Apply"/> can execute the command. The node handles all other commands outside the store.</summary>
-    public static bool IsSupported(Command command) => command.OperationCase is
-        Command.OperationOneofCase.Put or Command.OperationOneofCase.DeleteRange or Command.OperationOneofCase.Txn
-        or Command.OperationOneofCase.Compact or Command.OperationOneofCase.Alarm
-        or Command.OperationOneofCase.OpenSession or Command.OperationOneofCase.CloseSession
-        or Command.OperationOneofCase.KeepAliveSession
-        or Command.OperationOneofCase.LeaseGrant or Command.OperationOneofCase.LeaseRevoke
-        or Command.OperationOneofCase.Downgrade or Command.OperationOneofCase.RaiseRevision or Command.OperationOneofCase.SetQuota
-        or Command.OperationOneofCase.Standby
-        || AuthTable.IsSupported(command.OperationCase);
+    public static bool IsSupported(Command command) => OperationTraits.Of(command).AppliedBy != AppliedBy.Node;
 
     /// <summary>
     /// Whether applying a command can take more than a few milliseconds (see <see cref="WriteFootprint.IsExpensive"/>). Enforcing a cost
-    /// limit can take longer than the command itself, and a new quota counts its keys.
+    /// limit can take longer than the command itself.
     /// </summary>
     public bool IsExpensive(Command command, int keysMax) =>
-        command is { CostLimit: not null } or { SetQuota: not null }
+        command.CostLimit is not null || OperationTraits.Of(command).Cost == OperationCost.Large
         || WriteFootprint.IsExpensive(command, _overlay, _state, WriteLimits.Cheap with { Keys = keysMax });
 
     /// <summary>
@@ -261,11 +253,14 @@ public sealed class StoreTransaction
 
     private StoreError? Admit(Command command) => CheckServing(command) ?? CostLimitReplay.Check(command, _overlay, _state);
 
-    /// <summary>Users can change in a standby, because the agent copies them with ordinary requests.</summary>
-    private StoreError? CheckServing(Command command) =>
-        !Standby.Serves && (RequestShape.NeedsServing(command) || (Standby.IsFrozen && AuthTable.IsSupported(command.OperationCase)))
-            ? StandbyErrors.ForClients(Standby)
-            : null;
+    private StoreError? CheckServing(Command command)
+    {
+        if (Standby.Serves)
+            return null;
+        var refusedOn = OperationTraits.Of(command).RefusedOn;
+        var isRefused = refusedOn == RefusedOn.NotServing || (refusedOn == RefusedOn.Frozen && Standby.IsFrozen);
+        return isRefused ? StandbyErrors.ForClients(Standby) : null;
+    }
 
     private StoreResult<StandbyStatus> ChangeStandby(StandbyChange change, long unixMs)
     {
@@ -312,7 +307,7 @@ public sealed class StoreTransaction
         Command.OperationOneofCase.Downgrade => Downgrade(command.Downgrade).ToCommandResult(),
         Command.OperationOneofCase.SetQuota => SetQuota(command.SetQuota).ToCommandResult(),
         Command.OperationOneofCase.Standby => ChangeStandby(command.Standby, command.TimeUnixMs).ToCommandResult(),
-        _ when AuthTable.IsSupported(command.OperationCase) => _auth.Apply(command),
+        _ when OperationTraits.Of(command).AppliedBy == AppliedBy.Auth => _auth.Apply(command),
         _ => throw new NotSupportedException(
             $"Unknown command {command.OperationCase}. A member with a newer version may have proposed it."),
     };

@@ -49,7 +49,7 @@ public sealed class AccessChangeScan(Node node)
     }
 
     private static bool ChangesAccess(LogEntry entry) =>
-        entry.Kind == EntryKind.Command && RequestShape.ChangesAccess(CommandReader.Read(entry.Data));
+        entry.Kind == EntryKind.Command && OperationTraits.Of(CommandReader.Read(entry.Data)).ChangesAccess;
 
     private Task<(EntryId Previous, IReadOnlyList<LogEntry> Entries)?> ReadAfterAsync(LogIndex index) =>
         node.ReadLogAsync(index.Next, to: new(ulong.MaxValue), bytesMax: long.MaxValue);

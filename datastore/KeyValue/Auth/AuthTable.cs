@@ -28,10 +28,6 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
     /// <summary>The token changes made by the commands applied so far.</summary>
     public IReadOnlyList<TokenChange> TokenChanges => _tokenChanges ?? (IReadOnlyList<TokenChange>)[];
 
-    /// <summary>Whether <see cref="Apply"/> can execute commands with this operation.</summary>
-    public static bool IsSupported(Command.OperationOneofCase operation) => operation is
-        >= Command.OperationOneofCase.AuthEnable and <= Command.OperationOneofCase.AuthRoleRevokePermission;
-
     /// <summary>Applies a command. The caller's permissions must already have been checked.</summary>
     public CommandResult Apply(Command command)
     {

@@ -21,8 +21,8 @@ namespace Raft.KeyValue.Requests;
 /// <param name="reader">Used to look up the keys attached to a lease.</param>
 internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, IStateReader reader)
 {
+#pragma warning disable CS8524 // Without a discard arm, a missing operation fails the build. Unnamed values cannot occur.
     /// <summary>Checks the caller's permissions when a command is applied. Returns the error, or null.</summary>
-    /// <exception cref="NotSupportedException">The operation is missing here. No operation is permitted by default.</exception>
     public StoreError? Check(Command command) => command.OperationCase switch
     {
         Operation.Put => Check(command.Put) ?? (command.Put.Lease != 0 ? CheckLease(command.Put.Lease) : null),
@@ -46,8 +46,8 @@ internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, I
         // An operation of a newer version is never executed: it stops the member. A denial would skip it instead, and the data would
         // diverge.
         Operation.None => null,
-        _ => throw new NotSupportedException($"{nameof(RequestAccess)} does not say who may run the operation {command.OperationCase}."),
     };
+#pragma warning restore CS8524
 
     /// <summary>
     /// Checks a transaction. Comparisons require read permission, and so do operations that return previous key-value pairs.

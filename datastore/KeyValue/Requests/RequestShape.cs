@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Google.Protobuf.Collections;
-using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.Protocol.Etcd.RequestOp;
 
 namespace Raft.KeyValue.Requests;
 
-/// <summary>Classifies transactions by their structure, without reading the store.</summary>
+/// <summary>Classifies commands and transactions by their structure, without reading the store.</summary>
 public static class RequestShape
 {
     /// <summary>The number of a source's changes that a standby applies without measuring them.</summary>
@@ -39,33 +38,30 @@ public static class RequestShape
         changes.Revisions.Any(static part => part.Changes.Any(static change => change.Type == Event.Types.EventType.Put));
 
     /// <summary>Whether a full store or volume rejects the command. Deletes pass, because they lead to free space.</summary>
-    public static bool AddsData(Command command) =>
-        command is { Put: not null } or { LeaseGrant: not null } || (command.Txn is { } txn && MayPut(txn))
-        || (command.Standby?.Changes is { } changes && MayPut(changes));
+    public static bool AddsData(Command command) => command switch
+    {
+        { Txn: { } txn } => MayPut(txn),
+        { Standby.Changes: { } changes } => MayPut(changes),
+        _ => OperationTraits.Of(command).Data == DataChange.Adds,
+    };
 
-    /// <summary>Whether the command writes keys or leases. The other commands administer the cluster, and are small.</summary>
-    public static bool WritesData(Command command) => command.Standby?.Changes is not null || command.OperationCase is
-        Command.OperationOneofCase.Put or Command.OperationOneofCase.DeleteRange or Command.OperationOneofCase.Txn
-        or Command.OperationOneofCase.LeaseGrant or Command.OperationOneofCase.LeaseRevoke;
-
-    /// <summary>Whether a standby and a frozen source reject the command.</summary>
-    public static bool NeedsServing(Command command) =>
-        command is { RaiseRevision: not null } or { OpenSession: not null } || (command.Standby is null && WritesData(command));
-
-    /// <summary>Whether the command changes users, roles or the authentication switch. A login changes none of them.</summary>
-    public static bool ChangesAccess(Command command) => command.Standby?.Passwords is not null
-        || (AuthTable.IsSupported(command.OperationCase) && command.GrantToken is null);
+    /// <summary>Whether the command writes keys or leases.</summary>
+    public static bool WritesData(Command command) => OperationTraits.Of(command).Data != DataChange.None;
 
     /// <summary>Counts the changes that a standby writes, including the earlier parts of a revision that becomes complete.</summary>
     internal static long CountChanges(SourceChanges changes) =>
         changes.Revisions.Sum(static part => part.Changes.Count + (part.HasMore ? 0 : Math.Clamp(part.Offset, 0, int.MaxValue)));
 
-    /// <summary>Whether the command accesses at most a few single keys, as most commands do. It is then never measured.</summary>
-    public static bool TouchesFewKeys(Command command) => command.Txn is { } txn
-        ? TouchesAtMost(txn, FewKeys)
-        : command.Standby?.Changes is { } changes
-        ? CountChanges(changes) <= FewSourceChanges && changes.Revisions.All(static part => part.HasMore || part.Offset == 0)
-        : command is { LeaseRevoke: null, Put: not { IgnoreValue: true }, DeleteRange: null or { RangeEnd.IsEmpty: true } };
+    /// <summary>Whether the command needs no measurement. Most commands access only a few single keys.</summary>
+    public static bool TouchesFewKeys(Command command) => command switch
+    {
+        { Put: { } put } => !put.IgnoreValue,
+        { DeleteRange: { } delete } => delete.RangeEnd.IsEmpty,
+        { Txn: { } txn } => TouchesAtMost(txn, FewKeys),
+        { Standby.Changes: { } changes } =>
+            CountChanges(changes) <= FewSourceChanges && changes.Revisions.All(static part => part.HasMore || part.Offset == 0),
+        _ => OperationTraits.Of(command).Cost != OperationCost.Measured,
+    };
 
     /// <summary>Returns the puts, ranges and deletes of both branches at all nesting levels.</summary>
     public static IEnumerable<RequestOp> Operations(TxnRequest request) =>

@@ -34,8 +34,8 @@ public readonly record struct WriteCost(
     {
         { Txn: { } txn } => !RequestShape.All(
             txn, static op => op is not ({ RequestPut.IgnoreValue: true } or { RequestDeleteRange.RangeEnd.IsEmpty: false })),
-        { Standby: not null } => !RequestShape.TouchesFewKeys(command),
-        _ => command is { Put.IgnoreValue: true } or { DeleteRange.RangeEnd.IsEmpty: false } or { LeaseRevoke: { }, RevocationBatch: null },
+        { LeaseRevoke: not null } => command.RevocationBatch is null,
+        _ => !RequestShape.TouchesFewKeys(command),
     };
 
     /// <summary>Assumes that each operation moves the largest value that is stored inline to the history.</summary>

@@ -124,11 +124,22 @@ public sealed class WriteFootprint
         {
             Add(changes);
         }
-        else if (command.LeaseRevoke is { } revoke && !TryAddWithAnyValues(revoke.ID))
+        else if (command.LeaseRevoke is { } revoke)
         {
-            foreach (var key in LeaseTable.Keys(_reader, revoke.ID).TakeWhile(_ => !IsExceeded))
-                AddReplaced(UnsafeByteOperations.UnsafeWrap(key), ByteString.Empty, isReturned: false);
+            Add(revoke);
         }
+        else if (OperationTraits.Of(command).Cost == OperationCost.Measured)
+        {
+            throw new NotSupportedException($"{nameof(WriteFootprint)} cannot measure the operation {command.OperationCase}.");
+        }
+    }
+
+    private void Add(LeaseRevokeRequest revoke)
+    {
+        if (TryAddWithAnyValues(revoke.ID))
+            return;
+        foreach (var key in LeaseTable.Keys(_reader, revoke.ID).TakeWhile(_ => !IsExceeded))
+            AddReplaced(UnsafeByteOperations.UnsafeWrap(key), ByteString.Empty, isReturned: false);
     }
 
     /// <summary>The staged parts of a revision are loaded and written again when its last part arrives.</summary>

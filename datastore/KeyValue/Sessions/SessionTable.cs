@@ -158,7 +158,7 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
 
     private void StoreResponse(Command command, SessionRecord session, CommandResult result)
     {
-        var encoded = StoredResponse.Encode(result, command.OperationCase, limits.ResponseBytesMax);
+        var encoded = StoredResponse.Encode(result, command, limits.ResponseBytesMax);
         overlay.Put(KeyLayout.ResponseKey(command.Session.Session, command.Session.Sequence), encoded);
         session.Responses.Add(new ResponseRecordSize { Sequence = command.Session.Sequence, Bytes = (uint)encoded.Length });
         State = State with { ResponseBytes = State.ResponseBytes + encoded.Length };

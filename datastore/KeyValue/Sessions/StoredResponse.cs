@@ -2,6 +2,7 @@
 
 using Google.Protobuf;
 using Raft.KeyValue.Auth;
+using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.Protocol.V1.ResponseRecord;
@@ -11,9 +12,9 @@ namespace Raft.KeyValue.Sessions;
 /// <summary>Encodes the response to a request, so that a retry within the session can return it again.</summary>
 internal static class StoredResponse
 {
-    public static byte[] Encode(CommandResult result, Command.OperationOneofCase operation, int maxBytes)
+    public static byte[] Encode(CommandResult result, Command command, int maxBytes)
     {
-        var record = new ResponseRecord { Operation = (uint)operation };
+        var record = new ResponseRecord { Operation = (uint)command.OperationCase };
         switch (result.Response)
         {
             case null: record.Error = new ErrorRecord { Code = (uint)result.Error!.Kind, Message = result.Error.Message }; break;
@@ -25,7 +26,7 @@ internal static class StoredResponse
             case LeaseGrantResponse grant: record.LeaseGrant = grant; break;
             case LeaseRevokeResponse revoke: record.LeaseRevoke = revoke; break;
             case DowngradeResponse downgrade: record.Downgrade = downgrade; break;
-            case var _ when AuthTable.IsSupported(operation): record.AuthChanged = true; break;
+            case var _ when OperationTraits.Of(command).AppliedBy == AppliedBy.Auth: record.AuthChanged = true; break;
             default: throw new NotSupportedException($"A {result.Response.Descriptor.Name} cannot be stored.");
         }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
+using Raft.KeyValue.Requests;
 using Raft.Node.Inputs;
 using Raft.Node.Membership;
 using Raft.Protocol.V1;
@@ -85,7 +86,7 @@ internal sealed class RequestIntake(NodeOptions options, Inbox inbox, Membership
     {
         if (IsClosed || membership.IsSelfRemoved)
             return _closedWith ?? NodeError.Stopped;
-        var isOwnCommand = command?.OperationCase is Command.OperationOneofCase.MemberAttributes or Command.OperationOneofCase.Alarm;
+        var isOwnCommand = command is not null && OperationTraits.Of(command).OnLearner;
         return !isOwnCommand && membership.IsSelfLearner ? NodeError.NotForLearner : null;
     }
 }
