@@ -53,10 +53,10 @@ public sealed class RaftClusterSpec
     [Description("Automatic compaction. If unset, the oldest history is compacted only when the store nears its quota.")]
     public CompactionSpec? Compaction { get; set; }
 
-    [Description("The audit log, in the members' container logs. If unset, there is none. Needs version 0.6.0 or later.")]
+    [Description("The audit log, in the members' container logs. If unset, there is none.")]
     public AuditSpec? Audit { get; set; }
 
-    [Description("Traces for an OpenTelemetry collector. If unset, none are sent. Needs version 0.6.0 or later.")]
+    [Description("Traces for an OpenTelemetry collector. If unset, none are sent.")]
     public TracingSpec? Tracing { get; set; }
 
     [Description("Server settings. Unset fields use the server defaults.")]

@@ -84,33 +84,8 @@ internal sealed class AuthSession(
     /// <summary>Changes a password only if it differs, because a change logs out the user. Returns whether it did.</summary>
     private async Task<bool> EnsureAsync(string user, string password)
     {
-        try
-        {
-            return (await member.Passwords.EnsureAsync(new() { User = user, Password = password }, Options).ConfigureAwait(false)).Changed;
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented && user == AccessPlanner.Root)
-        {
-            throw new StepRejectedException("spec.auth.rootPasswordSecretRef needs members of release 0.3.0 or later");
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            return await EnsureByLoginAsync(user, password).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>For members before release 0.3.0. A login costs a log entry, and fails while authentication is off.</summary>
-    private async Task<bool> EnsureByLoginAsync(string user, string password)
-    {
-        try
-        {
-            await _auth.AuthenticateAsync(new() { Name = user, Password = password }, Options).ConfigureAwait(false);
-            return false;
-        }
-        catch (RpcException error) when (error.StatusCode is StatusCode.InvalidArgument or StatusCode.FailedPrecondition)
-        {
-            await _auth.UserChangePasswordAsync(new() { Name = user, Password = password }, Options).ConfigureAwait(false);
-            return true;
-        }
+        var response = await member.Passwords.EnsureAsync(new() { User = user, Password = password }, Options).ConfigureAwait(false);
+        return response.Changed;
     }
 
     private static Permission ToMessage(KeyGrant keys) =>

@@ -31,9 +31,7 @@ internal sealed class QuotaSession(MemberClient member, CancellationToken stop)
         }
         catch (RpcException error) when (!stop.IsCancellationRequested)
         {
-            throw new StepRejectedException(error.StatusCode == StatusCode.Unimplemented
-                ? "quotas need members of release 0.3.0 or later"
-                : $"a request for quotas failed: {CallFailure.Describe(error)}");
+            throw new StepRejectedException($"a request for quotas failed: {CallFailure.Describe(error)}");
         }
     }
 

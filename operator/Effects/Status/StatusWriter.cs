@@ -2,7 +2,6 @@
 
 using System.Text.Json.Nodes;
 using k8s;
-using k8s.Autorest;
 using KubeOps.KubernetesClient;
 using Raft.Operator.Api;
 
@@ -19,7 +18,6 @@ namespace Raft.Operator.Effects.Status;
 internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
 {
     private const string FieldManager = "raft-operator-status";
-    private const string Actions = "actions";
 
     private static readonly string[] RecordedFields =
         ["clusterId", "formerClusterIds", "firstMemberId", "bootstrapped", "mirroring", "recovery", "fencedVolumes", "access", "hasQuotas"];
@@ -28,18 +26,7 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
     {
         if (cluster.Status is { } previous && JsonNode.DeepEquals(Comparable(previous, isTransient), Comparable(status, isTransient)))
             return false;
-        var derived = Derived(status);
-        try
-        {
-            await ApplyAsync(cluster, derived, cancellationToken).ConfigureAwait(false);
-        }
-        catch (HttpOperationException error) when (error.Response.Content.Contains($".status.{Actions}", StringComparison.Ordinal))
-        {
-            // The CRD of an earlier release lacks the field. The conditions have the same advice, and must not go out of date.
-            derived.Remove(Actions);
-            await ApplyAsync(cluster, derived, cancellationToken).ConfigureAwait(false);
-        }
-
+        await ApplyAsync(cluster, Derived(status), cancellationToken).ConfigureAwait(false);
         return true;
     }
 
@@ -55,7 +42,7 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
                 ["namespace"] = cluster.Metadata.NamespaceProperty,
                 ["uid"] = cluster.Metadata.Uid,
             },
-            ["status"] = status.DeepClone(),
+            ["status"] = status,
         };
         await kubernetes.ApiClient.CustomObjects.PatchNamespacedCustomObjectStatusAsync<RaftCluster>(
             ApplyPatch.Of(patch.ToJsonString()), RaftCluster.Group, RaftCluster.Version,
@@ -77,7 +64,7 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
         foreach (var informational in (string[])["replicas", "readyReplicas", "updatedReplicas", "currentVersion", "clusterVersion"])
             json.Remove(informational);
         json["members"] = string.Join(',', (status.Members ?? []).Select(member => member.Id).OfType<string>());
-        json[Actions] = string.Join(',', (status.Actions ?? []).Select(action => $"{action.Kind} {action.Member}"));
+        json["actions"] = string.Join(',', (status.Actions ?? []).Select(action => $"{action.Kind} {action.Member}"));
         json["conditions"] = string.Join(',', (status.Conditions ?? [])
             .Where(condition => condition is not { Type: ConditionTypes.Progressing, Status: "True" })
             .Select(condition => $"{condition.Type} {condition.Status} {condition.Reason}"));

@@ -7,7 +7,6 @@ namespace Raft.Operator.Planning.Reporting;
 /// <summary>Renders the end of a message whose action the plugin can take as well.</summary>
 internal static class Approval
 {
-    /// <summary>Released plugins cut the message at these words.</summary>
     public static string Describe(ClusterAction action) => $" To approve, run: {action.Command}";
 
     /// <summary>Returns a message without the commands of the listed approvals, which the plugin's own flags replace.</summary>

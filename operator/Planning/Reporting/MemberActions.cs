@@ -9,7 +9,7 @@ namespace Raft.Operator.Planning.Reporting;
 /// <summary>Lists what a person can do about unhealthy members. None of it loses an acknowledged write.</summary>
 internal static class MemberActions
 {
-    /// <summary>Separates the members that a message is about from the other unhealthy ones. Released plugins look for it.</summary>
+    /// <summary>Separates the members that a message is about from the other unhealthy ones.</summary>
     private const string OthersPreface = " Other members need a repair too: ";
 
     /// <summary>The repairs come first, because they keep all copies of the data.</summary>

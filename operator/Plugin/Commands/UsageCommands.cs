@@ -3,7 +3,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
-using Grpc.Core;
 using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Plugin.Runtime;
@@ -47,7 +46,7 @@ internal static class UsageCommands
         };
         using var tunnel = await MemberTunnel.OpenAsync(call, await call.GetClusterAsync(name));
         var request = new UsageRequest { Prefix = ByteString.CopyFromUtf8(prefix), Limit = call.Get(Limit) };
-        var usage = await ExplainAsync(tunnel.Client.Tenants.UsageAsync(request, await tunnel.AuthenticateAsync(call.Stop)).ResponseAsync);
+        var usage = await tunnel.Client.Tenants.UsageAsync(request, await tunnel.AuthenticateAsync(call.Stop));
 
         // A single word without a slash is a prefix only if keys have it.
         if (name is null && prefix.Length > 0 && !prefix.Contains('/', StringComparison.Ordinal) && usage.Total.Keys == 0)
@@ -67,7 +66,7 @@ internal static class UsageCommands
         {
             using var tunnel = await MemberTunnel.OpenAsync(call, cluster, secret, pod, MemberTimeout, call.Stop);
             var options = (await tunnel.AuthenticateAsync(call.Stop)).WithDeadline(DateTime.UtcNow + MemberTimeout);
-            return await ExplainAsync(tunnel.Client.Tenants.LoadAsync(new(), options).ResponseAsync);
+            return await tunnel.Client.Tenants.LoadAsync(new(), options);
         });
         await ((Task)Task.WhenAll(answers)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!answers.Exists(answer => answer.IsCompletedSuccessfully))
@@ -82,18 +81,6 @@ internal static class UsageCommands
         var loads = await Task.WhenAll(answers.Where(answer => answer.IsCompletedSuccessfully));
         var sum = TenantTables.Sum(loads, call.Get(By), call.Get(Limit));
         Print(call, sum, TenantTables.Format(sum));
-    }
-
-    private static async Task<T> ExplainAsync<T>(Task<T> response)
-    {
-        try
-        {
-            return await response;
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            throw new PluginException("this command needs members of release 0.3.0 or later");
-        }
     }
 
     private static void Print(Invocation call, IMessage response, string table)

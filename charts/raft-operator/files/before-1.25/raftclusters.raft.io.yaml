@@ -579,7 +579,7 @@ spec:
                         - all
                   required:
                     - level
-                  description: The audit log, in the members' container logs. If unset, there is none. Needs version 0.6.0 or later.
+                  description: The audit log, in the members' container logs. If unset, there is none.
                 tracing:
                   type: object
                   properties:
@@ -599,7 +599,7 @@ spec:
                       description: Number of calls per million to sample. Defaults to 0. A call that is part of a trace follows its caller's decision.
                   required:
                     - address
-                  description: Traces for an OpenTelemetry collector. If unset, none are sent. Needs version 0.6.0 or later.
+                  description: Traces for an OpenTelemetry collector. If unset, none are sent.
                 serverOptions:
                   type: object
                   properties:
