@@ -137,7 +137,7 @@ internal sealed class TemplateRelease
         if (_recorded is not null)
             return AreSame(_recorded, _existing) ? _existing! : _recorded;
 
-        // Operator 0.4.0 left the canary's template in the StatefulSet, and kept no record.
+        // A stale or edited status lacks the record, although the StatefulSet may have the canary's template.
         var isCanarys = new[] { _facts.Status.Upgrade, _upgrade.Record }
             .Any(upgrade => upgrade?.State is UpgradeStates.Verifying or UpgradeStates.Stopped && upgrade.To == ImageOf(_existing));
         return _existing is null || isCanarys ? _facts.TemplateWith(_upgrade.CurrentImage) : _existing;

@@ -24,8 +24,6 @@ internal sealed record AgentDeploymentView(string Name, string Uid) : IAgentView
     /// <summary>Since when the API server has rejected the pod, or null.</summary>
     public DateTimeOffset? RejectedSince { get; init; }
 
-    public bool HasEarlierLimits { get; init; }
-
     public static AgentDeploymentView From(V1Deployment deployment, IEnumerable<AgentPod> pods)
     {
         var hash = deployment.GetAnnotation(Labels.TemplateHash);
@@ -37,7 +35,6 @@ internal sealed record AgentDeploymentView(string Name, string Uid) : IAgentView
         {
             OwnerUid = deployment.GetController()?.Uid,
             TemplateHash = hash,
-            HasEarlierLimits = deployment.GetAnnotation(AgentNames.EarlierLimitsAnnotation) is not null,
             PodIp = pod?.FindContainer()?.State?.Running is null ? null : pod.Status?.PodIP,
             StartProblem = rejected is null ? pod?.FindStartProblem() : AgentProblem.OfRejection(deployment, rejected.Message),
             RejectedSince = rejected?.LastTransitionTime is { } since ? DateTime.SpecifyKind(since, DateTimeKind.Utc) : null,

@@ -20,9 +20,6 @@ internal sealed record AgentJobView(string Name, string Uid) : IAgentView
 
     public bool Terminating { get; init; }
 
-    /// <summary>Whether Velero would back up this Job, as it does those of release 0.3.0 and earlier.</summary>
-    public bool IsRestorable { get; init; }
-
     /// <summary>The termination message of the agent, whether it has succeeded or failed.</summary>
     public AgentResult? Result { get; init; }
 
@@ -37,8 +34,6 @@ internal sealed record AgentJobView(string Name, string Uid) : IAgentView
 
     /// <summary>The pod's IP address, or null if the agent is not running.</summary>
     public string? PodIp { get; init; }
-
-    public bool HasEarlierLimits { get; init; }
 
     public bool Succeeded => Result is { Failure: null };
 
@@ -57,9 +52,7 @@ internal sealed record AgentJobView(string Name, string Uid) : IAgentView
             OwnerUid = job.GetController()?.Uid,
             TemplateHash = job.GetAnnotation(Labels.TemplateHash),
             CreatedAt = createdAt,
-            HasEarlierLimits = job.GetAnnotation(AgentNames.EarlierLimitsAnnotation) is not null,
             Terminating = job.DeletionTimestamp() is not null,
-            IsRestorable = job.GetLabel(AgentNames.NoBackupLabel) is null,
             Result = result,
             Failure = result is { Failure: null } ? null : FindFailure(job, pod, result?.Failure, isNodeLost),
             StartProblem = state is { Running: not null } or { Terminated: not null }

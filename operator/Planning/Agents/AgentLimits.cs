@@ -12,9 +12,6 @@ internal interface IAgentView
     string? TemplateHash { get; }
 
     AgentProblem? StartProblem { get; }
-
-    /// <summary>Whether operator 0.6.0 has created it with limits, which no quota may have demanded.</summary>
-    bool HasEarlierLimits { get; }
 }
 
 /// <summary>
@@ -38,8 +35,7 @@ internal sealed record AgentLimits(string Cpu, string Memory)
     {
         var (plain, limited) = (build(workload), build(workload with { NeedsLimits = true }));
         var needsLimits = existing?.TemplateHash == limited.GetAnnotation(Labels.TemplateHash)
-            ? existing is not { HasEarlierLimits: true, StartProblem.IsRejection: true }
-            : existing?.TemplateHash == plain.GetAnnotation(Labels.TemplateHash) && existing?.StartProblem?.DemandsLimits == true;
+            || (existing?.TemplateHash == plain.GetAnnotation(Labels.TemplateHash) && existing?.StartProblem?.DemandsLimits == true);
         return needsLimits ? limited : plain;
     }
 

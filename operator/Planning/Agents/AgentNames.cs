@@ -22,9 +22,6 @@ internal static class AgentNames
     /// <summary>Annotation: the field that sets the resources of the workload's pods.</summary>
     public const string ResourcesAnnotation = "raft.io/resources-field";
 
-    /// <summary>Annotation: the workload's pods have limits. Only operator 0.6.0 writes it.</summary>
-    public const string EarlierLimitsAnnotation = "raft.io/has-limits";
-
     /// <summary>Label: keeps a Job out of Velero's backups. A restore would start a failed or running Job again.</summary>
     public const string NoBackupLabel = "velero.io/exclude-from-backup";
 

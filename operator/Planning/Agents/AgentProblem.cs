@@ -12,8 +12,6 @@ internal sealed record AgentProblem(string Reason, string Message)
     public const string PodNotCreated = "PodNotCreated";
     public const string LimitsRequired = "LimitsRequired";
 
-    public bool IsRejection => Reason is PodNotCreated or LimitsRequired;
-
     public bool DemandsLimits => Reason == LimitsRequired;
 
     public static AgentProblem Of(AgentFailure failure) => new(failure.Reason.ToString(), failure.Message);

@@ -70,13 +70,6 @@ internal static class PodPlacement
             new() { Weight = 100, PodAffinityTerm = new() { TopologyKey = key, LabelSelector = Members(cluster) } };
     }
 
-    /// <summary>Undoes <see cref="WithPreference"/> while the StatefulSet has the same template from operator 0.5.0 or earlier.</summary>
-    public static V1PodTemplateSpec WithSpreadOf(V1PodTemplateSpec template, V1PodTemplateSpec? existing, RaftCluster cluster) =>
-        HasDefaultSpread(cluster) && TemplateHash.Of(existing) == TemplateHash.Of(template)
-        && ConstrainsZones(existing) && !ConstrainsZones(template)
-            ? template with { Spec = template.Spec with { Affinity = Affinity(cluster), TopologySpreadConstraints = Spread(cluster) } }
-            : template;
-
     /// <summary>
     /// Makes the spread rules ignore the temporary member of a move, or count all pods again if it is null. Otherwise, the member that
     /// shares its zone would find all zones equally full, and could leave that zone for good.
@@ -105,9 +98,6 @@ internal static class PodPlacement
 
     private static bool HasDefaultSpread(RaftCluster cluster) =>
         cluster.Spec.Placement is null or { TopologySpreadConstraints: null, RequireSpread: null };
-
-    private static bool ConstrainsZones(V1PodTemplateSpec? template) =>
-        template?.Spec?.TopologySpreadConstraints?.Any(constraint => constraint.TopologyKey == ZoneLabel) == true;
 
     private static V1LabelSelector Members(RaftCluster cluster) => new() { MatchLabels = Labels.Selector(ClusterNames.Of(cluster)) };
 }

@@ -62,12 +62,6 @@ internal static class PodTemplateBuilder
     public static V1Container? FindServer(V1PodTemplateSpec? template) =>
         template?.Spec?.Containers?.FirstOrDefault(container => container.Name == ClusterNames.Container);
 
-    /// <summary>Keeps the readiness probe from operator 0.4.0 until the user changes the template.</summary>
-    public static V1PodTemplateSpec WithProbeOf(V1PodTemplateSpec template, V1PodTemplateSpec? existing) =>
-        TemplateHash.Of(existing) == TemplateHash.Of(template) && FindServer(existing)?.ReadinessProbe?.HttpGet?.Path == ReadyPath
-            ? WithReadyPath(template, ReadyPath)
-            : template;
-
     /// <summary>Keeps the startup probe and the variables from operator 0.8.0 or earlier until the user changes the template.</summary>
     public static V1PodTemplateSpec WithTimingOf(V1PodTemplateSpec template, V1PodTemplateSpec? existing)
     {

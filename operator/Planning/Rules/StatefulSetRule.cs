@@ -57,14 +57,9 @@ internal static class StatefulSetRule
     /// <summary>Adds the parts that only new pods need. They are not in the hash, so they restart no pod.</summary>
     private static V1PodTemplateSpec Complete(ClusterView view, V1PodTemplateSpec template)
     {
-        // A member that restarts in order to leave a crowded node needs the current spread rules.
-        var existing = view.Observation.StatefulSet?.Spec?.Template;
-        if (PlacementRule.FindCrowded(view) is null)
-            template = PodPlacement.WithSpreadOf(template, existing, view.Desired.Cluster);
         var hasTemporaryMember = view.Move.IsActive && Math.Max(view.Size, view.StatefulSetReplicas) > view.Desired.Replicas;
         template = PodPlacement.Ignoring(template, hasTemporaryMember ? view.Desired.Names.Pod(view.Desired.Replicas) : null);
-        template = PodTemplateBuilder.WithProbeOf(template, existing);
-        template = PodTemplateBuilder.WithTimingOf(template, existing);
+        template = PodTemplateBuilder.WithTimingOf(template, view.Observation.StatefulSet?.Spec?.Template);
         return PodTemplateBuilder.WithFencedClusters(template, view.FencedClusterIds);
     }
 

@@ -29,15 +29,12 @@ internal sealed class JobSequence<TView, TStatus>(params JobRule<TView, TStatus>
         ? rules.SelectMany(rule => rule.FindDue(view).Select(due => RetryAt(view, rule, due))).Min()
         : view.Now.AddSeconds(PollSeconds);
 
-    /// <summary>
-    /// Deletes unneeded Jobs. The last failed Job of each task is kept for its logs, unless its container could still run, now or
-    /// after a restore.
-    /// </summary>
+    /// <summary>Deletes unneeded Jobs. The last failed Job of each task is kept for its logs, unless its container could run.</summary>
     private static BackupPlan<TStatus>? DeleteUnused(TView view)
     {
         var jobs = view.Status.Jobs;
         var unused = view.Observed.OwnedJobs.FirstOrDefault(job => !job.Terminating && job.Name != jobs?.Active?.Name
-            && (job.FinishedAt is null || job.IsRestorable || jobs?.Failures?.Any(failure => failure.Name == job.Name) != true));
+            && (job.FinishedAt is null || jobs?.Failures?.Any(failure => failure.Name == job.Name) != true));
         return unused is null ? null : view.Execute(new BackupStep.DeleteJob(unused.Name, unused.Uid));
     }
 

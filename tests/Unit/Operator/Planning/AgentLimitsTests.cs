@@ -25,17 +25,6 @@ public sealed class AgentLimitsTests
         Assert.Equal(getsLimits ? "2 1Gi" : "", LimitsOf(Plan(Build(hasLimits), rejection).Spec.Template));
 
     [Theory]
-    [InlineData(null, "2 1Gi")]
-    [InlineData(Range, "")]
-    public void The_default_limits_of_an_earlier_operator_stay_unless_they_are_rejected(string? rejection, string expected)
-    {
-        var existing = Build(hasLimits: true);
-        existing.SetAnnotation("raft.io/has-limits", "true");
-
-        Assert.Equal(expected, LimitsOf(Plan(existing, rejection).Spec.Template));
-    }
-
-    [Theory]
     [InlineData(Range, true)]
     [InlineData("exceeded quota: q, requested: limits.memory=1Gi", true)]
     [InlineData("serviceaccount \"backup\" not found", false)]

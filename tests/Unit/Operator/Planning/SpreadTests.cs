@@ -35,28 +35,37 @@ public sealed class SpreadTests
     }
 
     [Fact]
-    public void The_cluster_of_an_earlier_operator_gets_the_new_rules_with_its_next_update()
+    public void A_StatefulSet_with_other_rules_and_probes_is_corrected_without_a_restart()
     {
-        var builder = ObserveEarlierTemplate();
-        Assert.IsType<Step.Nothing>(builder.Plan().Step);
+        var builder = Observe();
+        var template = builder.StatefulSet!.Spec.Template;
+        var server = template.Spec.Containers[0];
+        var probe = server.ReadinessProbe with { HttpGet = server.ReadinessProbe.HttpGet with { Path = "/readyz/follows_leader" } };
+        builder.StatefulSet.Spec.Template = template with
+        {
+            Spec = template.Spec with
+            {
+                Affinity = null,
+                TopologySpreadConstraints = PodPlacement.Spread(builder.Cluster),
+                Containers = [server with { ReadinessProbe = probe }],
+            },
+        };
 
-        builder.Cluster.Spec.PriorityClassName = "high";
-        var step = Planner.Plan(new(builder.Cluster), builder.Build(), builder.Now).Step;
+        var corrected = AssertHasPreference(builder.PlanStep<Step.UpdateObject>());
+        builder.StatefulSet.Spec.Template = corrected;
 
-        AssertHasPreference(Assert.IsType<Step.UpdateObject>(step));
+        Assert.Equal("/readyz/follows_leader?voter", corrected.Spec.Containers[0].ReadinessProbe.HttpGet.Path);
+        builder.PlanStep<Step.Nothing>();
     }
 
     [Fact]
-    public void A_crowded_cluster_gets_the_new_rules_without_a_restart_and_is_told_how_to_leave_a_local_volume()
+    public void A_crowded_cluster_is_told_how_to_leave_a_local_volume()
     {
-        var builder = ObserveEarlierTemplate().WithPod(1, pod => pod with { Node = "node-0" });
+        var builder = Observe().WithPod(1, pod => pod with { Node = "node-0" });
 
-        var plan = builder.Plan();
+        var risk = Finding.Read(builder.Plan().Status.Conditions, ConditionTypes.QuorumAtRisk)!;
 
-        var template = AssertHasPreference(Assert.IsType<Step.UpdateObject>(plan.Step));
-        Assert.Equal(builder.CurrentHash, TemplateHash.Of(template));
-        Assert.Contains(
-            $"kubectl raft replace {builder.Names.Pod(1)}", Finding.Read(plan.Status.Conditions, ConditionTypes.QuorumAtRisk)!.Message);
+        Assert.Contains($"kubectl raft replace {builder.Names.Pod(1)}", risk.Message);
     }
 
     private static V1PodTemplateSpec AssertHasPreference(Step.UpdateObject update)
@@ -67,14 +76,5 @@ public sealed class SpreadTests
         return template;
     }
 
-    private static ObservationBuilder ObserveEarlierTemplate()
-    {
-        var builder = new ObservationBuilder(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false));
-        var template = builder.StatefulSet!.Spec.Template;
-        builder.StatefulSet.Spec.Template = template with
-        {
-            Spec = template.Spec with { Affinity = null, TopologySpreadConstraints = PodPlacement.Spread(builder.Cluster) },
-        };
-        return builder;
-    }
+    private static ObservationBuilder Observe() => new(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false));
 }

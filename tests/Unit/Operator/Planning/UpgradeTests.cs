@@ -101,6 +101,16 @@ public sealed class UpgradeTests
     }
 
     [Fact]
+    public void A_stale_status_does_not_make_the_template_of_the_canary_the_held_one()
+    {
+        var earlier = OperatorSimulation.Copy(Status);
+        _simulation.ChangeSpec(spec => spec.Version = "new");
+        _simulation.RunUntil(() => _simulation.Kubernetes.StatefulSet!.Spec.Template.Spec.Containers[0].Image == "raft-datastore:new");
+
+        Assert.Contains("raft-datastore:1", _simulation.Plan(earlier).Status.HeldTemplate);
+    }
+
+    [Fact]
     public void Refuses_a_rollback_after_the_version_has_risen()
     {
         Change(spec => spec.Version = "new");
