@@ -49,7 +49,7 @@ internal static class MemberProber
             ClusterVersion = Math.Max((int)status.ClusterVersion, MemberReport.InitialVersion),
             MaxClusterVersion = Math.Max((int)status.MaxClusterVersion, MemberReport.InitialVersion),
             VolumeBytes = ((long)status.VolumeBytes, (long)status.VolumeFreeBytes),
-            IsReady = status.HasIsReady ? status.IsReady : null,
+            IsReady = status.IsReady,
             DrainingFor = status.HasDrainingMs ? TimeSpan.FromMilliseconds(status.DrainingMs) : null,
             QuotaUsedBytes = status.HasQuotaUsedBytes ? status.QuotaUsedBytes : null,
             QuotaCompactedAt = status.QuotaCompactionUnixMinutes is > 0 and var minutes ? DateTime.UnixEpoch.AddMinutes(minutes) : null,

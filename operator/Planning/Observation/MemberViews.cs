@@ -64,8 +64,8 @@ internal sealed record MemberReport(
     /// <summary>The highest cluster version that the member supports.</summary>
     public int MaxClusterVersion { get; init; } = InitialVersion;
 
-    /// <summary>Whether the member could serve clients. Null before release 0.5.0, whose members cannot be drained either.</summary>
-    public bool? IsReady { get; init; }
+    /// <summary>Whether the member could serve clients.</summary>
+    public bool IsReady { get; init; }
 
     /// <summary>For how long the member has been leaving the client Service, or null if it is not.</summary>
     public TimeSpan? DrainingFor { get; init; }

@@ -21,6 +21,8 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
         .Where(member => member.Id is not null)
         .ToDictionary(member => member.Name, member => (MemberId.Parse(member.Id)!.Value, member.Learner == true));
 
+    private readonly HashSet<string> _drainedPodUids = [];
+
     private ClusterObservation _objects = objects;
     private string? _leader = cluster.Status.Leader;
     private ulong _lastId;
@@ -60,6 +62,7 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
             case Step.ScaleStatefulSet scale: _objects.StatefulSet!.Spec.Replicas = scale.Replicas; break;
             case Step.Hibernate: (_objects.StatefulSet!.Spec.Replicas, _leader) = (0, null); break;
             case Step.PromoteLearner promote: _members[promote.Name] = (promote.MemberId, false); break;
+            case Step.DrainMember drain: _drainedPodUids.Add(drain.Pod.Uid); break;
             case Step.RemoveMember remove: _members.Remove(remove.Name); break;
             case Step.MoveLeader move: _leader = move.ToName; break;
             case Step.DeletePod pod: _pods.Remove(pod.Name); break;
@@ -147,6 +150,9 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
         var version = cluster.Status.ClusterVersion ?? MemberReport.InitialVersion;
         var report = new MemberReport(_members[_leader].Id, Term: 1, CommitIndex: 1, AppliedIndex: 1, StoreBytes: storeBytes);
         report = report with { Standby = cluster.Status.Standby is { } standby ? new(standby) { HasAgent = true } : null };
+
+        // No time passes in a prediction, so a drain is over as soon as it has begun.
+        report = report with { DrainingFor = _drainedPodUids.Contains(pod.Uid) ? TimeSpan.MaxValue : null };
         return new MemberProbe.Initialized(clusterId, id, Status: report with { ClusterVersion = version, MaxClusterVersion = version });
     }
 }

@@ -39,7 +39,7 @@ internal static class RemovalGuard
         return surplus is not null && staying.Count > Quorum.Size(view.VoterCount) ? Drain(surplus) : null;
     }
 
-    private static bool CanDrain(MemberSlot slot) => slot is { IsVoter: true, Healthy: true, Identity.Status.IsReady: not null };
+    private static bool CanDrain(MemberSlot slot) => slot is { IsVoter: true, Healthy: true };
 
     private static TimeSpan? DrainingFor(MemberSlot slot) => slot.Identity?.Status?.DrainingFor;
 

@@ -129,7 +129,7 @@ public sealed class DamagedMemberTests
     public void Completes_each_requested_replacement_before_it_starts_the_next()
     {
         var builder = Cluster().WithPod(0, Annotate).WithPod(1, Annotate).WithPod(2, Annotate);
-        Assert.Equal("store-1", builder.PlanStep<Step.RemoveMember>().Name);
+        Assert.Equal("store-1", builder.WithFinishedDrains().PlanStep<Step.RemoveMember>().Name);
 
         builder.WithoutMember(1).PlanStep<Step.DeleteVolumeClaim>();
         builder.WithUninitializedMember(1).WithPod(1, pod => pod with { ReplacementRequested = false }).PlanStep<Step.AddLearner>();
@@ -175,8 +175,13 @@ public sealed class DamagedMemberTests
         Cluster().WithMember(2, learner: true).WithFailedStarts(2, DataDamaged).PlanStep<Step.RemoveMember>();
 
     [Fact]
-    public void Replaces_a_healthy_member_on_request() =>
-        Assert.Equal("store-1", Cluster().WithPod(1, pod => pod with { ReplacementRequested = true }).PlanStep<Step.RemoveMember>().Name);
+    public void Replaces_a_healthy_member_on_request()
+    {
+        var builder = Cluster().WithPod(1, Annotate);
+
+        Assert.Equal("store-1", builder.PlanStep<Step.DrainMember>().Pod.Name);
+        Assert.Equal("store-1", builder.WithFinishedDrains().PlanStep<Step.RemoveMember>().Name);
+    }
 
     [Theory]
     [InlineData(false)]

@@ -188,6 +188,9 @@ internal sealed class ObservationBuilder
         return this;
     }
 
+    /// <summary>Makes all members report that they have had enough time to leave the client Service.</summary>
+    public ObservationBuilder WithFinishedDrains() => WithReports(report => report with { DrainingFor = TimeSpan.FromSeconds(30) });
+
     /// <summary>Makes all members report a NOSPACE alarm raised by the first member.</summary>
     public ObservationBuilder WithNoSpaceAlarm(int usedPercent) => WithReports(
         status => status with { Errors = ["memberID:1 alarm:NOSPACE "], StoreBytes = usedPercent, QuotaBytes = 100 });

@@ -11,7 +11,7 @@ namespace Raft.Operator.Planning.Tests;
 public sealed class PreviewTests
 {
     private static readonly string[] Compared =
-        ["AddLearner", "PromoteLearner", "RemoveMember", "MoveLeader", "DeletePod", "ResizeVolume", "RecreateStatefulSet"];
+        ["AddLearner", "PromoteLearner", "DrainMember", "RemoveMember", "MoveLeader", "DeletePod", "ResizeVolume", "RecreateStatefulSet"];
 
     [Theory]
     [InlineData(3, 5, "1", "8Gi")]

@@ -70,7 +70,8 @@ public sealed class ScalingTests
         var builder = Cluster(3, members: 5).WithLeader(4);
 
         Assert.Equal("store-0", builder.PlanStep<Step.MoveLeader>().ToName);
-        Assert.Equal(ObservationBuilder.Id(4), builder.WithLeader(0).PlanStep<Step.RemoveMember>().MemberId);
+        Assert.Equal("store-4", builder.WithLeader(0).PlanStep<Step.DrainMember>().Pod.Name);
+        Assert.Equal(ObservationBuilder.Id(4), builder.WithFinishedDrains().PlanStep<Step.RemoveMember>().MemberId);
         Assert.Equal(4, builder.WithoutMember(4).PlanStep<Step.ScaleStatefulSet>().Replicas);
     }
 
@@ -98,7 +99,7 @@ public sealed class ScalingTests
     [Fact]
     public void The_next_removal_does_not_wait_for_the_pod_of_the_previous_one()
     {
-        var builder = Cluster(3, members: 5).WithoutMember(4);
+        var builder = Cluster(3, members: 5).WithoutMember(4).WithFinishedDrains();
         builder.StatefulSet!.Spec.Replicas = 4;
 
         Assert.Equal(ObservationBuilder.Id(3), builder.PlanStep<Step.RemoveMember>().MemberId);
