@@ -97,9 +97,6 @@ internal static class Labels
     /// <summary>RaftCluster annotation: set by a user to approve <c>status.recovery.proposal</c>. The operator removes it.</summary>
     public const string ApproveRecovery = "raft.io/approve-recovery";
 
-    /// <summary>RaftCluster annotation: set to <c>spec.version</c> by a user to approve an upgrade that stops all members.</summary>
-    public const string ApproveUpgrade = "raft.io/approve-upgrade";
-
     /// <summary>RaftCluster annotation: set by a user to approve a move in place. The operator removes it afterwards.</summary>
     public const string ApproveMove = "raft.io/approve-move";
 

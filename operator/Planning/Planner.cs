@@ -41,7 +41,6 @@ internal static class Planner
             new("deleting", PreconditionRule.Deleting, Phases.Deleting),
             new("paused", PreconditionRule.Paused, Phases.Paused),
             new("invalid spec", PreconditionRule.InvalidSpec, Phases.Invalid),
-            new("upgrade approval", FullRestartRule.AwaitApproval),
             new("ownership", OwnershipRule.Decide),
             new("hibernation", HibernationRule.Park),
             new("replaced", StartObstacleRule.BeforeObjects),
@@ -62,17 +61,13 @@ internal static class Planner
         [
             new("unfenced pod", FencingRule.ReplaceUnfencedPod, Phases.Healing),
         ]),
-        new("pods", Barrier: static view => view.Upgrade.NeedsFullRestart,
+        new("pods and first member", Barrier: static view => Dependencies.Blocks(view, Work.Bootstrap),
         [
             new("pod without PVC", StuckPodRule.DeletePodWithoutClaim),
             new("volume move", VolumeMoveRule.DiscardEmptyVolume),
             new("leftover pod", StuckPodRule.DeletePodOfEarlierCluster),
             new("certificates", SecretSwitchRule.ReplaceExpiredPod, Phases.Updating, Dependencies.CanReplacePods),
             new("quorum recovery", QuorumRecoveryRule.Advance, Phases.Healing),
-            new("full restart", FullRestartRule.Decide, Phases.Updating, Dependencies.CanReplacePods),
-        ]),
-        new("first member", Barrier: static view => Dependencies.Blocks(view, Work.Bootstrap),
-        [
             new("stuck pod", StuckPodRule.ReplaceOutdatedPod, Phases.Updating, Dependencies.CanReplacePods),
             new("volume metadata", SourceRecordRule.Decide) { ReadsSecrets = true },
             new("volume metadata", RoleRecordRule.Decide),

@@ -12,6 +12,11 @@ namespace Raft.Operator.Planning;
 /// <remarks>The pods' own image names are unsuitable for this, because admission webhooks can rewrite them.</remarks>
 internal sealed class UpgradeView
 {
+    /// <summary>The last release that can join a cluster below <see cref="MemberReport.OldestVersion"/>.</summary>
+    public const string BridgeRelease = "0.8.0";
+
+    private readonly bool _needsOldRelease;
+
     public UpgradeView(RaftCluster cluster, ClusterObservation observation, ImmutableArray<MemberSlot> slots)
     {
         var (status, wanted) = (cluster.Status ?? new RaftClusterStatus(), ImageName.Of(cluster.Spec));
@@ -22,17 +27,23 @@ internal sealed class UpgradeView
             : cluster.Spec.Updates.Hold ? container?.Image ?? wanted
             : wanted;
         ClusterVersion = reports.Max(report => (int?)report.ClusterVersion) ?? status.ClusterVersion;
-        MaxClusterVersion = reports.Min(report => (int?)report.MaxClusterVersion) ?? ClusterVersion ?? MemberReport.InitialVersion;
-        AwaitsApproval = NeedsFullRestart
-            && (wanted == CurrentImage || cluster.GetAnnotation(Labels.ApproveUpgrade) != cluster.Spec.Version);
+        MaxClusterVersion = reports.Min(report => (int?)report.MaxClusterVersion) ?? ClusterVersion ?? MemberReport.OldestVersion;
+
+        // A member that supports a higher version has migrated its data, and only awaits the raise.
+        _needsOldRelease = ClusterVersion < MemberReport.OldestVersion
+            && reports.TrueForAll(report => report.MaxClusterVersion <= MemberReport.OldestVersion);
 
         var recorded = status.Upgrade;
+        IsClusterTooOld = !CanJoin(wanted, recorded);
+        if (IsClusterTooOld)
+            wanted = recorded is { State: UpgradeStates.Rolling or UpgradeStates.Completed } ? recorded.To : CurrentImage;
+
         if (recorded?.State == UpgradeStates.BackingUp && cluster.Spec.Updates.BackupStoreRef is { } store
             && observation.Backups.Backups.Any(backup => backup.Name() == recorded.Backup && backup.Spec.StoreRef.Name != store.Name))
             recorded = null; // begin again with the corrected store
         IsRollbackRefused = recorded?.From == wanted && !CanRollBack(recorded);
         Record = recorded?.To == wanted || IsRollbackRefused ? recorded
-            : wanted == CurrentImage || cluster.Spec.Updates.Hold || AwaitsApproval ? null
+            : wanted == CurrentImage || cluster.Spec.Updates.Hold ? null
             : Begin(cluster, wanted);
         Image = Record is { State: UpgradeStates.RolledBack or UpgradeStates.BackingUp } ? Record.From : Record?.To ?? wanted;
     }
@@ -63,20 +74,23 @@ internal sealed class UpgradeView
     /// <summary>The highest cluster version that all responding members support.</summary>
     public int MaxClusterVersion { get; }
 
-    /// <summary>Whether some members cannot work with members of any later version.</summary>
-    public bool NeedsFullRestart => MaxClusterVersion == MemberReport.IncompatibleVersion;
-
-    public bool AwaitsApproval { get; }
+    /// <summary>Whether the image in the spec must wait for <see cref="MemberReport.OldestVersion"/>. Other changes proceed.</summary>
+    public bool IsClusterTooOld { get; }
 
     /// <summary>Whether the spec names the previous image, which can no longer open the data.</summary>
     public bool IsRollbackRefused { get; }
 
     public bool CanRollBack(UpgradeStatus upgrade) =>
-        upgrade.FromMaxClusterVersion >= Math.Max(ClusterVersion ?? 0, MemberReport.InitialVersion);
+        upgrade.FromMaxClusterVersion >= (ClusterVersion ?? 0) && CanJoin(upgrade.From, upgrade);
+
+    /// <summary>Only its tag shows the release of an image that no healthy member runs.</summary>
+    private bool CanJoin(string image, UpgradeStatus? recorded) =>
+        !_needsOldRelease || image == CurrentImage || (recorded is { State: UpgradeStates.Rolling } && image == recorded.To)
+        || ImageName.VersionOf(image)?.Split('@')[0] == BridgeRelease;
 
     private UpgradeStatus Begin(RaftCluster cluster, string image)
     {
-        var backsUp = cluster.Spec.Updates.BackupStoreRef is not null && !NeedsFullRestart;
+        var backsUp = cluster.Spec.Updates.BackupStoreRef is not null;
 
         // Backups outlive their cluster, so the generation alone would not be unique.
         var backup = string.Create(
@@ -85,7 +99,7 @@ internal sealed class UpgradeView
         {
             From = CurrentImage,
             To = image,
-            State = NeedsFullRestart ? UpgradeStates.Rolling : backsUp ? UpgradeStates.BackingUp : UpgradeStates.Verifying,
+            State = backsUp ? UpgradeStates.BackingUp : UpgradeStates.Verifying,
             Backup = backsUp ? backup : null,
             FromMaxClusterVersion = MaxClusterVersion,
         };

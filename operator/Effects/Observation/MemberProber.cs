@@ -10,32 +10,16 @@ using Raft.Protocol.V1;
 
 namespace Raft.Operator.Effects.Observation;
 
-/// <summary>Reads the identity and the status of a member of any released version.</summary>
+/// <summary>Reads the identity and the status of a member.</summary>
 internal static class MemberProber
 {
     public static async Task<MemberProbe> ProbeAsync(MemberClient client, CallOptions options)
     {
-        try
-        {
-            using var stream = client.Status.Watch(new WatchStatusRequest { Once = true }, options);
-            MemberProbe probe = new MemberProbe.Unreachable("the member closed the stream");
-            while (await stream.ResponseStream.MoveNext(options.CancellationToken).ConfigureAwait(false))
-                probe = Convert(stream.ResponseStream.Current);
-            return probe;
-        }
-        catch (RpcException error) when (error.StatusCode == StatusCode.Unimplemented)
-        {
-            // Only release 0.0.1 lacks the service.
-            var status = await client.Maintenance.StatusAsync(new StatusRequest(), options).ConfigureAwait(false);
-            var report = new MemberReport(
-                status.Leader == 0 ? null : new MemberId(status.Leader), status.RaftTerm, status.RaftIndex, status.RaftAppliedIndex,
-                status.IsLearner, [.. status.Errors])
-            {
-                ClusterVersion = MemberReport.IncompatibleVersion,
-                MaxClusterVersion = MemberReport.IncompatibleVersion,
-            };
-            return new MemberProbe.Initialized(new(status.Header.ClusterId), new(status.Header.MemberId), Status: report);
-        }
+        using var stream = client.Status.Watch(new WatchStatusRequest { Once = true }, options);
+        MemberProbe probe = new MemberProbe.Unreachable("the member closed the stream");
+        while (await stream.ResponseStream.MoveNext(options.CancellationToken).ConfigureAwait(false))
+            probe = Convert(stream.ResponseStream.Current);
+        return probe;
     }
 
     private static MemberProbe Convert(WatchStatusResponse status) => Convert(
@@ -46,8 +30,8 @@ internal static class MemberProber
             [.. status.Alarms.Select(Format)], status.StoreBytes, status.QuotaBytes,
             status.LastLogTerm, status.LastLogIndex)
         {
-            ClusterVersion = Math.Max((int)status.ClusterVersion, MemberReport.InitialVersion),
-            MaxClusterVersion = Math.Max((int)status.MaxClusterVersion, MemberReport.InitialVersion),
+            ClusterVersion = (int)status.ClusterVersion,
+            MaxClusterVersion = (int)status.MaxClusterVersion,
             VolumeBytes = ((long)status.VolumeBytes, (long)status.VolumeFreeBytes),
             IsReady = status.IsReady,
             DrainingFor = status.HasDrainingMs ? TimeSpan.FromMilliseconds(status.DrainingMs) : null,

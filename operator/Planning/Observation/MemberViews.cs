@@ -51,18 +51,15 @@ internal sealed record MemberReport(
     MemberId? Leader, ulong Term, ulong CommitIndex, ulong AppliedIndex, bool IsLearner = false, ImmutableArray<string> Errors = default,
     long StoreBytes = 0, long QuotaBytes = 0, ulong LastLogTerm = 0, ulong LastLogIndex = 0)
 {
-    /// <summary>The cluster version of release 0.0.1.</summary>
-    public const int IncompatibleVersion = 1;
-
-    /// <summary>The cluster version of release 0.1.0, whose members do not report it.</summary>
-    public const int InitialVersion = 2;
+    /// <summary>The lowest cluster version that a member of this release can join. It repeats <c>ClusterVersion.Oldest</c>.</summary>
+    public const int OldestVersion = 9;
 
     private const string AlarmedMember = "memberID:";
 
-    public int ClusterVersion { get; init; } = InitialVersion;
+    public int ClusterVersion { get; init; } = OldestVersion;
 
     /// <summary>The highest cluster version that the member supports.</summary>
-    public int MaxClusterVersion { get; init; } = InitialVersion;
+    public int MaxClusterVersion { get; init; } = OldestVersion;
 
     /// <summary>Whether the member could serve clients.</summary>
     public bool IsReady { get; init; }

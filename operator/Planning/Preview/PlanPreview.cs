@@ -63,7 +63,7 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
             if (!plan.Step.Changes)
             {
                 var isFinished = plan.Step is Step.Nothing && plan.Status.Phase != Phases.Deleting;
-                return End(isFinished ? RolloutReport.FindHold(cluster) : plan.Step.Reason);
+                return End(isFinished ? FindUpgradeBlock(cluster) ?? RolloutReport.FindHold(cluster) : plan.Step.Reason);
             }
 
             var isPredictable = predicted.TryApply(plan.Step);
@@ -77,6 +77,9 @@ internal sealed record PlanPreview(IReadOnlyList<PreviewedStep> Steps, int Lowes
 
         PlanPreview End(string? obstacle) => new(steps, lowest, obstacle) { Move = move, Notes = FindNotes(cluster) };
     }
+
+    private static string? FindUpgradeBlock(RaftCluster cluster) =>
+        Finding.Read(cluster.Status.Conditions, ConditionTypes.UpgradeBlocked) is { Status: true } block ? block.Message : null;
 
     private static List<string>? FindNotes(RaftCluster cluster)
     {

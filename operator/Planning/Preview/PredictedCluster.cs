@@ -147,7 +147,7 @@ internal sealed class PredictedCluster(RaftCluster cluster, ClusterObservation o
         if (!pod.Ready || _leader is null)
             return new MemberProbe.Unreachable("the pod is not ready");
 
-        var version = cluster.Status.ClusterVersion ?? MemberReport.InitialVersion;
+        var version = cluster.Status.ClusterVersion ?? MemberReport.OldestVersion;
         var report = new MemberReport(_members[_leader].Id, Term: 1, CommitIndex: 1, AppliedIndex: 1, StoreBytes: storeBytes);
         report = report with { Standby = cluster.Status.Standby is { } standby ? new(standby) { HasAgent = true } : null };
 

@@ -94,7 +94,7 @@ internal static class Remedies
     public static IEnumerable<ProblemSummary> FindProblems(RaftClusterStatus status)
     {
         var conditions = status.Conditions ?? [];
-        var isUpgradeBlocked = Finding.Read(conditions, UpgradeBlocked)?.Status == true;
+        var isUpgradeBlocked = Finding.Read(conditions, UpgradeBlocked) is { Status: true, Reason: not UpgradeReport.ClusterVersionTooOld };
         var isRepairBlocked = Finding.Read(conditions, RepairBlocked)?.Status == true;
         var isStartBlocked = conditions.Any(one => one is { Status: "True", Reason: StartObstacle.ExistingData, Type: BootstrapFailed }
             or { Status: "True", Reason: StartObstacle.EmptyVolumes or StartObstacle.EarlierBackups or StartObstacle.StoreUnreadable });

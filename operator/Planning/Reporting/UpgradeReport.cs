@@ -9,11 +9,13 @@ namespace Raft.Operator.Planning.Reporting;
 /// <summary>Computes the <see cref="ConditionTypes.UpgradeBlocked"/> condition.</summary>
 internal static class UpgradeReport
 {
+    public const string ClusterVersionTooOld = "ClusterVersionTooOld";
+
     /// <summary>Returns null if there is no upgrade.</summary>
     public static Finding? Create(ClusterView view)
     {
-        if (view.Upgrade.AwaitsApproval)
-            return new Finding(true, "ApprovalRequired", FullRestartRule.DescribeOffer(view));
+        if (view.Upgrade.IsClusterTooOld)
+            return new Finding(true, ClusterVersionTooOld, DescribeOldCluster(view));
         if (UpgradeRule.Advance(view) is not { } upgrade)
             return null;
 
@@ -43,6 +45,25 @@ internal static class UpgradeReport
                 new Finding(false, upgrade.State, $"the members have been hashing their data since {running.StartedAt:u}"),
             _ => new Finding(false, upgrade.State, $"upgrade from {upgrade.From} to {upgrade.To}"),
         };
+    }
+
+    /// <summary>The version is set back first, because the upgrade would otherwise follow at once, with no hold for a rollback.</summary>
+    private static string DescribeOldCluster(ClusterView view)
+    {
+        const int Oldest = MemberReport.OldestVersion;
+        var (upgrade, spec) = (view.Upgrade, view.Desired.Cluster.Spec);
+        var bridge = upgrade.MaxClusterVersion < Oldest ? UpgradeView.BridgeRelease : ImageName.VersionOf(upgrade.Image);
+        string?[] steps =
+        [
+            $"set spec.version to {bridge}",
+            spec.Updates.Hold ? "remove spec.updates.hold" : null,
+            spec.Updates.HoldClusterVersion == true ? "remove spec.updates.holdClusterVersion" : null,
+            spec.Hibernated == true ? "remove spec.hibernated" : null,
+            $"wait until status.clusterVersion is {Oldest}",
+        ];
+        return $"the members keep {upgrade.Image}, because the cluster must first reach cluster version {Oldest} with release "
+            + $"{UpgradeView.BridgeRelease}; {string.Join(", ", steps.OfType<string>())}, and then set spec.version to {spec.Version} "
+            + $"again. Releases that do not support version {Oldest} cannot run afterwards";
     }
 
     /// <summary>A new pod can be unschedulable for a moment.</summary>

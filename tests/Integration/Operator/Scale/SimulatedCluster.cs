@@ -139,6 +139,7 @@ internal sealed class SimulatedCluster(string name, Action changed)
                 response.Leader = _leader is null ? 0 : _members[_leader].ID;
                 response.CommitIndex = response.AppliedIndex = 100;
                 response.QuotaBytes = 1 << 30;
+                response.ClusterVersion = response.MaxClusterVersion = Protocol.ClusterVersion.Latest;
             }
 
             return (response, _change.Task);

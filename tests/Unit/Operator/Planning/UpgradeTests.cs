@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Tests.Simulated;
 
 namespace Raft.Operator.Planning.Tests;
 
-/// <summary>The image "1" supports cluster version 2, "new" supports version 3, and "bad" does not start.</summary>
+/// <summary>The image "1" supports cluster version 9, "new" supports version 10, and "bad" does not start.</summary>
 public sealed class UpgradeTests
 {
     private OperatorSimulation _simulation = Settled(replicas: 3);
@@ -26,7 +25,7 @@ public sealed class UpgradeTests
                 "UpdateObject", "DeletePod", "MoveLeader", "DeletePod", "RaiseClusterVersion",
             ],
             _simulation.Steps.Where(step => step.Changes).Select(step => step.EventReason));
-        Assert.Equal((3, "raft-datastore:new"), (Status.ClusterVersion, Status.CurrentImage));
+        Assert.Equal((10, "raft-datastore:new"), (Status.ClusterVersion, Status.CurrentImage));
         Assert.Equal((UpgradeStates.Completed, false), (Status.Upgrade!.State, Status.Upgrade.RollbackPossible));
     }
 
@@ -124,7 +123,7 @@ public sealed class UpgradeTests
     public void A_held_version_permits_a_rollback_and_is_released_without_a_restart()
     {
         Change(spec => (spec.Version, spec.Updates.HoldClusterVersion) = ("new", true));
-        Assert.Equal(("new new new", 2, true), (Versions, Status.ClusterVersion, Status.Upgrade!.RollbackPossible));
+        Assert.Equal(("new new new", 9, true), (Versions, Status.ClusterVersion, Status.Upgrade!.RollbackPossible));
 
         Change(spec => spec.Version = "1");
         Assert.Equal("1 1 1", Versions);
@@ -206,35 +205,6 @@ public sealed class UpgradeTests
     }
 
     [Theory]
-    [InlineData("2", null)]
-    [InlineData("2", "3")]
-    [InlineData("1", "1")]
-    public void Changes_nothing_in_an_incompatible_cluster_without_a_matching_approval(string version, string? approval)
-    {
-        var builder = Incompatible(version, approval);
-        builder.Objects = [];
-
-        var plan = builder.Plan();
-
-        Assert.IsType<Step.Wait>(plan.Step);
-        Assert.Equal("ApprovalRequired", plan.Status.Condition(ConditionTypes.UpgradeBlocked).Reason);
-        Assert.Equal("True", plan.Status.Condition(ConditionTypes.Available).Status);
-    }
-
-    [Fact]
-    public void Restarts_all_incompatible_members_once_the_new_image_has_started()
-    {
-        var builder = Incompatible("2", approval: "2");
-        Assert.Equal("store-1", builder.PlanStep<Step.DeletePod>().Name);
-
-        builder.WithPod(1, pod => pod with { TemplateHash = builder.CurrentHash }).WithUnreachableMember(1, "ErrImagePull");
-        Assert.Contains("ErrImagePull", builder.PlanStep<Step.Wait>().Reason, StringComparison.Ordinal);
-
-        Assert.Equal("store-2", builder.WithStatus(1, knowsLeader: false).PlanStep<Step.DeletePod>().Name);
-        Assert.Equal("store-0", builder.WithPod(2, _ => null).WithUnknownMemberList().PlanStep<Step.DeletePod>().Name);
-    }
-
-    [Theory]
     [InlineData("1.0", "host:5000/raft:1.0")]
     [InlineData("sha256:ab", "host:5000/raft@sha256:ab")]
     [InlineData("1.0@sha256:ab", "host:5000/raft:1.0@sha256:ab")]
@@ -252,10 +222,10 @@ public sealed class UpgradeTests
         _simulation.RunUntil(() => Versions == "1 1 new");
 
         Change(spec => spec.Updates.Hold = true);
-        Assert.Equal(("1 1 new", 2), (Versions, Status.ClusterVersion));
+        Assert.Equal(("1 1 new", 9), (Versions, Status.ClusterVersion));
 
         Change(spec => spec.Updates.Hold = false);
-        Assert.Equal(("new new new", 3), (Versions, Status.ClusterVersion));
+        Assert.Equal(("new new new", 10), (Versions, Status.ClusterVersion));
     }
 
     [Fact]
@@ -271,14 +241,6 @@ public sealed class UpgradeTests
         Change(spec => spec.Updates.BackupStoreRef = new() { Name = "bucket" });
 
         Assert.Equal(["tpyo", "bucket"], _simulation.Agent.Backups.Select(backup => backup.Spec.StoreRef.Name));
-    }
-
-    private static ObservationBuilder Incompatible(string version, string? approval)
-    {
-        var builder = new ObservationBuilder(TestResources.Cluster(3, version, spec => spec.DisruptionBudget.Enabled = false));
-        builder.Cluster.Status.CurrentImage = "raft-datastore:1";
-        builder.Cluster.SetAnnotation(Labels.ApproveUpgrade, approval);
-        return builder.WithOutdatedPods(0, 1, 2).WithReports(report => report with { ClusterVersion = 1, MaxClusterVersion = 1 });
     }
 
     private static OperatorSimulation Settled(int replicas)

@@ -124,7 +124,8 @@ internal sealed class Pod(int ordinal, string uid, V1PodTemplateSpec template, D
 
     /// <summary>Whether the image exists.</summary>
     public bool CanStart => !LacksImage && !Image.Contains("bad", StringComparison.Ordinal);
-    public int MaxClusterVersion => ImageName.VersionOf(Image) == "new" ? 3 : 2;
+
+    public int MaxClusterVersion => ImageName.VersionOf(Image) switch { "old" => 8, "new" => 10, _ => 9 };
 
     public DateTimeOffset CreatedAt { get; } = createdAt;
     public V1PodTemplateSpec Template => template;

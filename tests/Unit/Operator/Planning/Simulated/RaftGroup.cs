@@ -38,7 +38,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
     public MemberId? LeaderId { get; private set; }
     public ulong Committed { get; private set; } = 20000;
     public ulong Term { get; private set; } = 1;
-    public int ClusterVersion { get; set; } = MemberReport.InitialVersion;
+    public int ClusterVersion { get; set; } = MemberReport.OldestVersion;
 
     public int LeadershipChanges { get; private set; }
 
