@@ -48,7 +48,10 @@ datastore=$(grep -m 1 /raft-datastore: <<< "$images")
 operator=$(grep -m 1 /raft-operator: <<< "$images")
 agent=$(grep -m 1 /raft-agent: <<< "$images")
 releases=
-[ "${RELEASES:-}" != 1 ] || releases=$("$repository/tests/build-releases.sh" images)
+if [ "${RELEASES:-}" = 1 ]; then
+  commits=$(sed -nE 's/.* const string .* = "([0-9a-f]{8})";$/\1/p' "$here/Scenarios/Recovery/UpgradingReleases.cs")
+  releases=$(ONLY_RELEASE=$commits "$repository/tests/build-releases.sh" images)
+fi
 "$cluster" up
 KUBECONFIG=$("$cluster" kubeconfig)
 export KUBECONFIG

@@ -21,15 +21,14 @@ internal sealed class OperatorRelease(KubernetesAccess kubernetes, string regist
         ]);
 
     /// <summary>Replaces the operator with that of a released commit, from that commit's chart.</summary>
-    /// <param name="isFirstRelease">The first release has no backups, and current versions of Kubernetes reject its CRD.</param>
-    public async Task InstallReleasedAsync(string commit, bool isFirstRelease)
+    public async Task InstallReleasedAsync(string commit)
     {
         await UninstallAsync();
         var chart = Processes.ToolCache.GetPath($"releases/{commit}/source/charts/raft-operator", "tests/build-releases.sh images");
-        var backups = $",backups.enabled=true,backups.agentImage.repository={registry}/raft-agent,backups.agentImage.tag={commit}";
         await kubernetes.HelmAsync(
             "install", Release, chart, "--namespace", Namespace, "--wait", "--timeout", "3m",
-            "--set", $"image.repository={registry}/raft-operator,image.tag={commit}{(isFirstRelease ? ",crds.install=false" : backups)}");
+            "--set", $"image.repository={registry}/raft-operator,image.tag={commit}",
+            "--set", $"backups.enabled=true,backups.agentImage.repository={registry}/raft-agent,backups.agentImage.tag={commit}");
     }
 
     public Task UninstallAsync() => kubernetes.HelmAsync("uninstall", Release, "--namespace", Namespace, "--wait", "--timeout", "2m");

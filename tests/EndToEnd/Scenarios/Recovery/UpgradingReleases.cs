@@ -12,19 +12,18 @@ using Raft.Storage;
 
 namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 
-/// <summary>Upgrades the operator and a cluster from each release.</summary>
+/// <summary>Upgrades the operator and a cluster from each release that supports a rolling upgrade.</summary>
 [Trait("Needs", "releases")]
 public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(shared)
 {
-    private const string First = "8fdf3c5f";
-    private const string Second = "d45b4d55";
-    private const string Third = "4570d8fd";
-    private const string Fourth = "2a9dbd1a";
-    private const string Fifth = "1e895333";
-    private const string Sixth = "4b47d555";
-    private const string Seventh = "8a455e0d";
-    private const string Eighth = "ca9c3444";
-    private const string Ninth = "d1d51d7a";
+    /// <summary>Release 0.7.0. <c>run.sh</c> builds the images of the commits in this file.</summary>
+    private const string Earlier = "ca9c3444";
+
+    /// <summary>Release 0.8.0.</summary>
+    private const string Previous = "d1d51d7a";
+
+    /// <summary>The highest cluster version of both releases.</summary>
+    private const int ReleasedVersion = 9;
 
     private string Current => Environment.FirstTag;
 
@@ -40,34 +39,33 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [Fact]
     public async Task Upgrades_the_operator_and_the_members_with_a_rollback_halfway()
     {
-        await Environment.Operator.InstallReleasedAsync(Second, isFirstRelease: false);
-        await Sample.CreateAsync(3, Second);
+        await Environment.Operator.InstallReleasedAsync(Previous);
+        await CreateReleasedAsync(Previous);
         await CreateSwiftStoreAsync();
         await Schedule.ApplyAsync($"{References}, schedule: '@yearly', archiving: {{enabled: true}}");
         await Schedule.WaitForConditionAsync("Archiving");
         var oldBackup = (string?)(await Schedule.WaitForConditionAsync("Verified"))["lastCompleted"];
         await using var streams = await StreamingClient.StartAsync(Sample.Membership);
 
-        await ChangeAsync($"upgrade the operator from {Second}", Second, async () =>
+        await ChangeAsync($"upgrade the operator from {Previous}", Previous, async () =>
         {
             await Environment.Operator.InstallAsync();
-            await Cluster.WaitAsync("a cluster version", status => (int?)status["clusterVersion"] == 2);
-            await Sample.WaitUntilStableAsync(3, Second);
+            await Sample.WaitUntilStableAsync(3, Previous);
             await BackUpAsync("old-members");
             await WaitUntilArchivedAsync();
         });
-        await ChangeAsync($"upgrade from {Second}, and roll back halfway", Second, async () =>
+        await ChangeAsync($"upgrade from {Previous}, and roll back halfway", Previous, async () =>
         {
             await UseVersionAsync(Current);
             var halfway = await Cluster.WaitAsync("a verified canary", status => (string?)status["upgrade"]?["state"] == "Rolling");
             Assert.True((bool)halfway["upgrade"]!["rollbackPossible"]!);
             await Until.TrueAsync("two pods are upgraded", Timeout, async () => await CountPodsAsync(Current) >= 2);
-            await UseVersionAsync(Second);
+            await UseVersionAsync(Previous);
         });
-        await ChangeAsync($"upgrade from {Second} after a backup", Current, async () =>
+        await ChangeAsync($"upgrade from {Previous} after a backup", Current, async () =>
         {
             await Sample.PatchAsync($$"""{"version": "{{Current}}", "updates": {"backupStoreRef": {"name": "backups"} } }""");
-            var done = await Cluster.WaitAsync("a higher cluster version", status => (int?)status["clusterVersion"] > 2);
+            var done = await Cluster.WaitAsync("a higher cluster version", status => (int?)status["clusterVersion"] > ReleasedVersion);
             Assert.False((bool)done["upgrade"]!["rollbackPossible"]!);
             await Backup((string)done["upgrade"]!["backup"]!).WaitForConditionAsync("Completed");
         });
@@ -86,18 +84,12 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     }
 
     [Theory]
-    [InlineData(Third, 3)]
-    [InlineData(Fourth, 5)]
-    [InlineData(Fifth, 6)]
-    [InlineData(Sixth, 8)]
-    [InlineData(Seventh, 9)]
-    [InlineData(Eighth, 9)]
-    [InlineData(Ninth, 9)]
-    public async Task Upgrades_a_release_and_rolls_back_to_it(string release, int version)
+    [InlineData(Earlier)]
+    [InlineData(Previous)]
+    public async Task Upgrades_a_release_and_rolls_back_to_it(string release)
     {
-        await Environment.Operator.InstallReleasedAsync(release, isFirstRelease: false);
-        await Sample.CreateAsync(3, release);
-        await Cluster.WaitAsync("the release's cluster version", status => (int?)status["clusterVersion"] == version);
+        await Environment.Operator.InstallReleasedAsync(release);
+        await CreateReleasedAsync(release);
         await using var streams = await StreamingClient.StartAsync(Sample.Membership);
 
         await ChangeAsync($"upgrade the operator from {release}", release, () => Environment.Operator.InstallAsync());
@@ -116,16 +108,13 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     }
 
     [Theory]
-    [InlineData(Fifth)]
-    [InlineData(Sixth)]
-    [InlineData(Seventh)]
-    [InlineData(Eighth)]
-    [InlineData(Ninth)]
+    [InlineData(Earlier)]
+    [InlineData(Previous)]
     public async Task Upgrading_the_operator_restarts_no_pod_and_never_empties_the_Service(string release)
     {
         await VolumeMoves.CreateOtherClassAsync(Environment);
-        await Environment.Operator.InstallReleasedAsync(release, isFirstRelease: false);
-        await Sample.CreateAsync(3, release);
+        await Environment.Operator.InstallReleasedAsync(release);
+        await CreateReleasedAsync(release);
         var idle = Track("idle");
         await idle.CreateAsync(1, release);
         var before = await ListIdleObjectsAsync();
@@ -149,7 +138,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         Assert.DoesNotContain("with the current template", await Sample.KubectlAsync(
             "get", "events", $"--field-selector=involvedObject.uid={(await Sample.ResourceAsync())["metadata"]!["uid"]}"));
 
-        // The new probe also works with the old image, and without an operator.
+        // The new template also works with the old image, and without an operator.
         await Sample.PatchAsync($$"""{"version": "{{release}}", "updates": null, "podLabels": {"a": "b"} }""");
         await Sample.WaitUntilStableAsync(3, release);
         await Environment.Operator.UninstallAsync();
@@ -171,24 +160,23 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [Fact]
     public async Task Upgrading_the_operator_during_a_promotion_restarts_no_member()
     {
-        await Environment.Operator.InstallReleasedAsync(Sixth, isFirstRelease: false);
+        await Environment.Operator.InstallReleasedAsync(Previous);
         var moved = Track("moved");
         await using var etcd = await SourceEtcd.StartAsync(Kubernetes);
         await etcd.Connection.KeyValue.PutAsync(new() { Key = ByteString.CopyFromUtf8("before"), Value = ByteString.CopyFromUtf8("1") });
-        var guide = new Guide(Environment, "migrate-from-etcd") { Variables = { ["SOURCE_URL"] = etcd.Url, ["RAFT_VERSION"] = Sixth } };
+        var guide = new Guide(Environment, "migrate-from-etcd") { Variables = { ["SOURCE_URL"] = etcd.Url, ["RAFT_VERSION"] = Previous } };
         await guide.RunAsync("Start the standby");
         await moved.PatchAsync("""{"bootstrap": {"follow": {"promotionTimeoutSeconds": 600} } }""");
-        await moved.WaitUntilStableAsync(3, Sixth);
+        await moved.WaitUntilStableAsync(3, Previous);
         await guide.RunAsync("Freeze etcd");
         var before = await ListPodsAsync();
 
         await Environment.Operator.InstallAsync();
-        await Until.TrueAsync("the new operator acts", Timeout, async () =>
-            (await moved.KubectlAsync("get", "pvc/data-moved-0", "-o=yaml")).Contains("raft.io/standby", StringComparison.Ordinal));
+        await WaitForNewOperatorAsync(moved);
         await etcd.StopAsync();
         await guide.RunAsync("Complete the promotion");
 
-        await moved.WaitUntilStableAsync(3, Sixth);
+        await moved.WaitUntilStableAsync(3, Previous);
         Assert.Equal((before, "before\n1\n"), (await ListPodsAsync(), await moved.PluginAsync("get", "before")));
 
         Task<string> ListPodsAsync() => moved.KubectlAsync(
@@ -196,12 +184,11 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     }
 
     [Theory]
-    [InlineData(Seventh)]
-    [InlineData(Eighth)]
-    [InlineData(Ninth)]
+    [InlineData(Earlier)]
+    [InlineData(Previous)]
     public async Task Upgrading_the_operator_after_a_promotion_restarts_and_blocks_neither_cluster(string release)
     {
-        await Environment.Operator.InstallReleasedAsync(release, isFirstRelease: false);
+        await Environment.Operator.InstallReleasedAsync(release);
         var standby = Track("standby");
         await Sample.CreateAsync(1);
         await Kubernetes.ApplyAsync($$"""
@@ -215,6 +202,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         var before = await ListObjectsAsync();
 
         await Environment.Operator.InstallAsync();
+        await WaitForNewOperatorAsync(standby);
         await Sample.KubectlAsync("wait", "--for=create", "secret/sample-freeze-record", "--timeout=2m");
         await Until.TrueAsync("the promotion is recorded", Timeout, async () =>
             (await standby.KubectlAsync("get", "pvc/data-standby-0", "-o=yaml")).Contains("source: sample/", StringComparison.Ordinal));
@@ -231,46 +219,50 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [Fact]
     public async Task A_canary_that_does_not_start_or_has_different_data_stops_the_rollout()
     {
-        await Sample.CreateAsync(3, Second);
+        await CreateReleasedAsync(Previous);
         await (await Sample.Membership.LeaderAsync()).KeyValue.PutAsync(
             new() { Key = ByteString.CopyFromUtf8("fact"), Value = ByteString.CopyFromUtf8("right") });
 
-        await ChangeAsync("roll back a canary that does not start", Second, async () =>
+        await ChangeAsync("roll back a canary that does not start", Previous, async () =>
         {
             await UseVersionAsync("missing");
             await AssertStoppedAsync("CanaryNotReady", "missing");
             await Sample.PatchAsync("""{"updates": {"autoRollback": true, "canaryTimeoutSeconds": 10}}""");
             await Cluster.WaitForConditionAsync("UpgradeBlocked", reason: "RolledBack");
         });
-        await ChangeAsync("stop at a canary with different data", Second, async () =>
+        await ChangeAsync("stop at a canary with different data", Previous, async () =>
         {
             await UpgradeWithFalsifiedCanaryAsync();
             await AssertStoppedAsync("CanaryDataDiffers", Current);
             await Cluster.WaitForConditionAsync("Progressing", reason: "Upgrade", message: "has stopped");
 
             // The outvoted canary has been replaced, and a stopped upgrade gives no new pod its version.
-            Assert.Equal(3, await CountPodsAsync(Second));
-            await Sample.PatchAsync($$"""{"version": "{{Second}}", "serverOptions": null}""");
+            Assert.Equal(3, await CountPodsAsync(Previous));
+            await Sample.PatchAsync($$"""{"version": "{{Previous}}", "serverOptions": null}""");
         });
     }
 
     [Fact]
-    public async Task Upgrades_the_first_release_after_one_approval()
+    public async Task A_held_cluster_of_a_release_upgrades_only_after_it_has_reached_the_version_of_that_release()
     {
-        await Environment.Operator.InstallReleasedAsync(First, isFirstRelease: true);
-        await Sample.CreateAsync(3, First);
+        await Environment.Operator.InstallReleasedAsync(Previous);
+        await Kubernetes.ApplyAsync($"{Sample.Manifest(3, Previous)}\n  updates: {{holdClusterVersion: true}}");
+        await Sample.WaitUntilStableAsync(3, Previous);
         var before = await ListObjectsAsync();
 
-        await ChangeAsync($"upgrade from {First}", Current, async () =>
+        await ChangeAsync($"refuse to upgrade a held cluster of {Previous}, and end the hold", Previous, async () =>
         {
             await Environment.Operator.InstallAsync();
-            await Cluster.WaitForConditionAsync("UpgradeBlocked", reason: "ApprovalRequired");
+            await WaitForNewOperatorAsync(Sample);
             await UseVersionAsync(Current);
-            await Cluster.WaitForConditionAsync("UpgradeBlocked", message: $"raft.io/approve-upgrade={Current}");
-            await Cluster.WaitForConditionAsync("Available");
-            Assert.Equal(before, await ListObjectsAsync());
-            await Cluster.AnnotateAsync($"raft.io/approve-upgrade={Current}");
+            await Cluster.WaitForConditionAsync(
+                "UpgradeBlocked", reason: "ClusterVersionTooOld", message: $"to {Previous}, remove spec.updates.holdClusterVersion");
+            await Sample.PatchAsync($$"""{"version": "{{Previous}}", "updates": null}""");
+            await WaitForReleasedVersionAsync();
         });
+
+        Assert.Equal(before, await ListObjectsAsync());
+        await ChangeAsync($"upgrade from {Previous} after the hold", Current, () => UseVersionAsync(Current));
 
         Task<string> ListObjectsAsync() => Sample.KubectlAsync(
             "get", "pods,statefulsets", "--selector=raft.io/cluster=sample", "-o=custom-columns=:metadata.uid,:metadata.generation");
@@ -278,6 +270,29 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
 
     private async Task ChangeAsync(string scenario, string version, Func<Task> change) =>
         (await Sample.UnderLoadAsync(scenario, _ => change(), () => Sample.WaitUntilStableAsync(3, version))).LostNothing().FailedNoWrite();
+
+    /// <summary>A release starts a cluster at a lower version, which the operator then raises.</summary>
+    private async Task CreateReleasedAsync(string release)
+    {
+        await Sample.CreateAsync(3, release);
+        await WaitForReleasedVersionAsync();
+    }
+
+    private async Task WaitForReleasedVersionAsync() =>
+        await Cluster.WaitAsync("the release's cluster version", status => (int?)status["clusterVersion"] == ReleasedVersion);
+
+    /// <summary>Helm returns before the old operator has stopped, so only a later change shows that the new one acts.</summary>
+    private async Task WaitForNewOperatorAsync(RaftClusterUnderTest cluster)
+    {
+        await Until.TrueAsync("the old operator has stopped", Timeout, async () =>
+        {
+            var pods = await Kubernetes.Client.CoreV1.ListNamespacedPodAsync(
+                OperatorRelease.Namespace, labelSelector: OperatorRelease.Selector);
+            return !pods.Items.Any(pod => pod.Spec.Containers[0].Image.Split(':')[^1] is Earlier or Previous);
+        });
+        await cluster.PatchAsync("""{"updates": {"canaryTimeoutSeconds": 601}}""");
+        await Resource(cluster).GetStatusAsync();
+    }
 
     private Task UseVersionAsync(string version) => Sample.PatchAsync($$"""{"version": "{{version}}"}""");
 
@@ -289,7 +304,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         await Cluster.WaitForConditionAsync("UpgradeBlocked", reason: reason);
         await Cluster.WaitForConditionAsync("Available");
         Assert.InRange(await CountPodsAsync(version), 0, 1);
-        Assert.Equal(2, await CountPodsAsync(Second));
+        Assert.Equal(2, await CountPodsAsync(Previous));
     }
 
     /// <summary>Changes a value while the canary waits for a node. The member's own check is off, as it is for large stores.</summary>
