@@ -5,6 +5,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.Client;
 using Raft.Client.Commands;
+using Raft.Client.Settings;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;

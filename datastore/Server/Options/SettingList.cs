@@ -118,7 +118,7 @@ internal static class SettingList
             "memory-limit", "0",
             "Memory from which the member derives its cache sizes and limits, in bytes or with a unit, such as 512Mi or 2G. 0 uses the "
             + "container's limit, or else the machine's memory.",
-            (o, v) => o with { Memory = ByteSize.Parse(v) is > 0 and var bytes ? new(bytes) : ProcessMemory.Detected }),
+            (o, v) => o with { Memory = MemorySize(v) is > 0 and var bytes ? new(bytes) : ProcessMemory.Detected }),
         new(
             "max-request-bytes", "1572864", "Maximum size of a request, in bytes. Values above 128 MiB count as 128 MiB.",
             (o, v) => o with { MaxRequestBytes = (int)Math.Min(Number(v, 1024, long.MaxValue), 128 << 20) }),

@@ -3,6 +3,7 @@
 using System.Globalization;
 using System.Net.Security;
 using System.Security.Authentication;
+using Raft.Client.Settings;
 
 namespace Raft.Server.Options;
 
@@ -135,6 +136,11 @@ internal static class SettingValues
                 + "To use this very name, create the directory")
             : text;
     }
+
+    /// <summary>Refuses a small number, which lacks its unit.</summary>
+    public static long MemorySize(string text) => ByteSize.TryParse(text) is long bytes and (0 or >= 1_000_000)
+        ? bytes
+        : throw new SettingException($"invalid size '{text}': expected at least 1M, in bytes or with a unit, such as 512Mi or 2G");
 
     public static TimeSpan DurationOrZero(string text, TimeSpan min) =>
         GoDuration.TryParse(text) == TimeSpan.Zero ? TimeSpan.Zero : Duration(text, min);

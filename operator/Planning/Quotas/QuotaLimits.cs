@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Globalization;
-using System.Text.RegularExpressions;
+using Raft.Client.Settings;
 using Raft.Operator.Api;
 
 namespace Raft.Operator.Planning.Quotas;
@@ -11,7 +10,7 @@ namespace Raft.Operator.Planning.Quotas;
 internal sealed record ObservedQuota(QuotaLimits Limits, bool IsManaged, long Bytes, long Keys);
 
 /// <summary>The limits of a prefix. Setting a quota without any removes it.</summary>
-internal sealed partial record QuotaLimits(string Prefix, long? Bytes = null, long? Keys = null, long? WriteRate = null)
+internal sealed record QuotaLimits(string Prefix, long? Bytes = null, long? Keys = null, long? WriteRate = null)
 {
     public const string BytesName = "bytes", KeysName = "keys", WriteRateName = "writeRate";
 
@@ -42,17 +41,6 @@ internal sealed partial record QuotaLimits(string Prefix, long? Bytes = null, lo
         _ => $"{bytes}",
     };
 
-    /// <summary>Accepts Kubernetes' quantities, except fractions such as 500m, which would be a mistake for 500M.</summary>
-    private static long? Parse(string text)
-    {
-        if (Quantity().Match(text) is not { Success: true, Groups: var parts })
-            return null;
-
-        var power = parts["unit"].Success ? 1 + "KMGT".IndexOf(parts["unit"].Value, StringComparison.OrdinalIgnoreCase) : 0;
-        var number = double.Parse(parts["number"].Value, CultureInfo.InvariantCulture) * Math.Pow(parts["i"].Success ? 1024 : 1000, power);
-        return number is 0 or (>= 1 and <= 1L << 50) ? (long)Math.Round(number) : null;
-    }
-
-    [GeneratedRegex(@"^\s*(?<number>[0-9]+(\.[0-9]+)?([eE]\+?[0-9]+)?)\s*((?<unit>[kKMGT])(?<i>i)?)?B?\s*$")]
-    private static partial Regex Quantity();
+    /// <summary>Refuses 500m, which is a fraction for Kubernetes, and probably a mistake for 500M.</summary>
+    private static long? Parse(string text) => text.Contains('m', StringComparison.Ordinal) ? null : ByteSize.TryParse(text);
 }

@@ -11,7 +11,8 @@ public sealed class MemoryLimitsTests
     [InlineData("512Mi", 512L << 20)]
     [InlineData("1.5 GiB", 3L << 29)]
     [InlineData("2g", 2_000_000_000)]
-    public void Parses_sizes(string text, long bytes) => Assert.Equal(bytes, ByteSize.Parse(text));
+    [InlineData("1e+09", 1_000_000_000)]
+    public void Parses_sizes(string text, long bytes) => Assert.Equal(bytes, SettingValues.MemorySize(text));
 
     [Theory]
     [InlineData(100_000_000)]
@@ -27,7 +28,7 @@ public sealed class MemoryLimitsTests
     [InlineData("512")]
     [InlineData("much")]
     [InlineData("99999999999999999999G")]
-    public void Rejects_invalid_sizes(string text) => Assert.Throws<SettingException>(() => ByteSize.Parse(text));
+    public void Rejects_invalid_sizes(string text) => Assert.Throws<SettingException>(() => SettingValues.MemorySize(text));
 
     [Theory]
     [InlineData(128)]
