@@ -11,7 +11,13 @@ namespace Raft.Client.Connections;
 /// </summary>
 public static class PemText
 {
-    public static string Read(string file) => Clean(SettingText.ReadFile(file));
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    public static string Read(string file)
+    {
+        // Zero bytes outside the blocks do no harm, and some tools write a final one.
+        var text = File.ReadAllText(file);
+        return text.Contains("-\0-\0-", StringComparison.Ordinal) ? throw SettingText.ExplainZeroBytes(file) : Clean(text);
+    }
 
     public static string Decode(byte[] bytes) => Clean(SettingText.Decode(bytes));
 

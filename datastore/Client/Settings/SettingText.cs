@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Text;
-
 namespace Raft.Client.Settings;
 
 /// <summary>Reads text as editors and shells save it. Binary keys and shared secrets must not pass through here.</summary>
@@ -9,18 +7,17 @@ public static class SettingText
 {
     public const char ByteOrderMark = '\uFEFF';
 
-    public static string ReadFile(string path) => Decode(File.ReadAllBytes(path));
+    /// <exception cref="IOException">The file cannot be read, or is not text.</exception>
+    public static string ReadFile(string path)
+    {
+        var text = File.ReadAllText(path);
+        return text.Contains('\0', StringComparison.Ordinal) ? throw ExplainZeroBytes(path) : text;
+    }
 
-    /// <summary>Follows a byte order mark. Without one, the zero bytes of the first two characters reveal UTF-16.</summary>
+    /// <summary>Follows a byte order mark, as <see cref="File.ReadAllText(string)"/> does.</summary>
     public static string Decode(byte[] bytes)
     {
-        var unmarked = bytes switch
-        {
-            [not 0, 0, not 0, 0, ..] => Encoding.Unicode,
-            [0, not 0, 0, not 0, ..] => Encoding.BigEndianUnicode,
-            _ => Encoding.UTF8,
-        };
-        using var reader = new StreamReader(new MemoryStream(bytes), unmarked, detectEncodingFromByteOrderMarks: true);
+        using var reader = new StreamReader(new MemoryStream(bytes));
         return reader.ReadToEnd();
     }
 
@@ -30,4 +27,7 @@ public static class SettingText
     public static string Trim(string text) => text.Trim().Trim(ByteOrderMark).Trim();
 
     public static bool IsQuoted(string text) => text is ['"', .., '"'] or ['\'', .., '\''];
+
+    internal static IOException ExplainZeroBytes(string path) =>
+        new($"{path} contains zero bytes, as UTF-16 without a byte order mark does; save it as UTF-8");
 }

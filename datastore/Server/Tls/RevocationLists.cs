@@ -59,7 +59,8 @@ internal sealed class RevocationLists
         }
         catch (AsnContentException error)
         {
-            throw new CryptographicException("the file contains no certificate revocation list in PEM or DER format", error);
+            throw new CryptographicException(
+                "the file contains no certificate revocation list in PEM or DER format; PEM in UTF-16 needs a byte order mark", error);
         }
 
         return lists._isRead ? lists : throw new CryptographicException($"the file contains no PEM block with the label {PemLabel}");

@@ -81,8 +81,9 @@ internal sealed class KeyRing
         {
             return Decode(File.ReadAllBytes(file)) ?? throw new ObjectStoreException(
                 StoreFailure.InvalidSettings,
-                $"{file} does not contain a 256-bit key: expected 32 bytes, 64 hexadecimal digits or 44 characters of Base64. Existing "
-                + "backups need their original key; only for a new store, create one with 'openssl rand -base64 32'");
+                $"{file} does not contain a 256-bit key: expected 32 bytes, 64 hexadecimal digits or 44 characters of Base64. Save "
+                + "text as UTF-8, because UTF-16 needs a byte order mark. Existing backups need their original key; only for a new store, "
+                + "create one with 'openssl rand -base64 32'");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -123,12 +123,19 @@ public sealed class EncryptionTests : IDisposable
     {
         foreach (var text in new[] { Convert.ToHexString(Key), Convert.ToBase64String(Key) })
         {
+            string[] saved = [$"{text}\n", $"{text}\r\n", $"\"{text}\" \r\n", text.Insert(30, "\n")];
+            Assert.All(saved, one => Assert.Equal(_keys.CurrentKeyId, Load(Encoding.UTF8.GetBytes(one)).CurrentKeyId));
             foreach (var encoding in new[] { Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode })
-            {
-                string[] saved = [$"{text}\n", $"\uFEFF{text}\r\n", $"\"{text}\" \r\n", text.Insert(30, "\n")];
-                Assert.All(saved, one => Assert.Equal(_keys.CurrentKeyId, Load(encoding.GetBytes(one)).CurrentKeyId));
-            }
+                Assert.All(saved, one => Assert.Equal(_keys.CurrentKeyId, Load(encoding.GetBytes($"\uFEFF{one}")).CurrentKeyId));
         }
+    }
+
+    [Fact]
+    public void A_key_in_UTF_16_without_a_byte_order_mark_is_refused()
+    {
+        var error = Assert.Throws<ObjectStoreException>(() => Load(Encoding.Unicode.GetBytes(Convert.ToHexString(Key))));
+
+        Assert.Contains("UTF-16 needs a byte order mark", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

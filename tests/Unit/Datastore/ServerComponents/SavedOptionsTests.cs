@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Security.Cryptography;
 using System.Text;
+using Raft.Client.Connections;
 using Raft.Server.Options;
 
 namespace Raft.ServerComponents.Tests;
@@ -25,17 +27,39 @@ public sealed class SavedOptionsTests : IDisposable
         Assert.Equal(directory, Read([$"@{Save(Encoding.UTF8.GetBytes(text))}"]).DataDirectory);
 
     [Theory]
+    [InlineData("utf-8", "")]
     [InlineData("utf-8", "\uFEFF")]
     [InlineData("utf-16", "\uFEFF")]
-    [InlineData("utf-16", "")]
     [InlineData("utf-16BE", "\uFEFF")]
-    [InlineData("utf-16BE", "")]
     public void Files_can_have_any_Unicode_encoding(string name, string mark)
     {
         var encoding = Encoding.GetEncoding(name);
 
         Assert.Equal("zürich", Read([$"@{Save(encoding.GetBytes($"{mark}--name=zürich\r\n"))}"]).Name);
         Assert.Equal("zürich", Read([], ("RAFT_CONFIG_FILE", $"'{Save(encoding.GetBytes($"{mark}name: zürich\r\n"))}'\r")).Name);
+    }
+
+    [Theory]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public void Files_in_UTF_16_without_a_byte_order_mark_are_refused(string name)
+    {
+        const string Remedy = "UTF-16 without a byte order mark does; save it as UTF-8";
+        var encoding = Encoding.GetEncoding(name);
+        var pem = Save(encoding.GetBytes(PemEncoding.WriteString("CERTIFICATE", [1])));
+
+        Assert.Contains(Remedy, Refuse([$"@{Save(encoding.GetBytes("--data-dir=/a\r\n"))}"]), StringComparison.Ordinal);
+        Assert.Contains(Remedy, Refuse([$"--config-file={Save(encoding.GetBytes("data-dir: /a\r\n"))}"]), StringComparison.Ordinal);
+        Assert.Contains(Remedy, Assert.Throws<IOException>(() => PemText.Read(pem)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_PEM_file_can_end_with_a_zero_byte()
+    {
+        var block = PemEncoding.WriteString("CERTIFICATE", [1]);
+        var file = Save(Encoding.UTF8.GetBytes($"{block}\n\0"));
+
+        Assert.Equal(block, PemText.FindBlock(PemText.Read(file), "CERTIFICATE"));
     }
 
     [Theory]
@@ -80,6 +104,14 @@ public sealed class SavedOptionsTests : IDisposable
         var (options, _) = OptionsReader.Read(arguments, variables.ToDictionary().GetValueOrDefault, error);
         Assert.True(options is not null, error.ToString());
         return options;
+    }
+
+    private static string Refuse(string[] arguments, params (string Name, string Value)[] variables)
+    {
+        var error = new StringWriter();
+        var (_, exitCode) = OptionsReader.Read(arguments, variables.ToDictionary().GetValueOrDefault, error);
+        Assert.Equal(OptionsReader.BadSettings, exitCode);
+        return error.ToString();
     }
 
     private string Save(byte[] content)
