@@ -9,7 +9,7 @@ namespace Raft.Client;
 /// <summary>The token of a user, for any member of a cluster. Thread-safe.</summary>
 /// <param name="candidates">
 /// The credentials, and any that are tried if the cluster rejects them. They are read for each login, so that a changed password takes
-/// effect without a restart. Each is tried as given, and then without line ends and quotes.
+/// effect without a restart.
 /// </param>
 public sealed class PasswordLogin(params Func<(string User, string Password)>[] candidates)
 {
@@ -23,12 +23,11 @@ public sealed class PasswordLogin(params Func<(string User, string Password)>[] 
 
     private volatile Token? _token;
     private volatile int _current;
-    private volatile Reading? _reading;
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>The credentials that the next login tries first.</summary>
-    public (string User, string Password) Credentials => GetAccepted(candidates[_current]());
+    public (string User, string Password) Credentials => candidates[_current]();
 
     /// <summary>Makes the next call log in again. A member forgets its tokens when it restarts.</summary>
     public void Forget() => _token = null;
@@ -68,37 +67,36 @@ public sealed class PasswordLogin(params Func<(string User, string Password)>[] 
         };
     }
 
+    /// <summary>The quotes around NAME:PASSWORD end up in both parts.</summary>
+    private static bool HasStrayCharacters(string user, string password) =>
+        new[] { user, password, $"{user}:{password}" }.Any(static text => SettingText.Clean(text) != text);
+
     private async Task<Token?> LogInAsync(Auth.AuthClient member)
     {
         for (var (index, attempt) = (_current, 1); ; (index, attempt) = ((index + 1) % candidates.Length, attempt + 1))
         {
-            var given = candidates[index]();
-            List<(string User, string Password)> readings = [.. LoginReadings.Of(given).Prepend(GetAccepted(given)).Distinct()];
-            foreach (var reading in readings)
+            var (user, password) = candidates[index]();
+            try
             {
-                try
-                {
-                    var login = await member.AuthenticateAsync(
-                        new() { Name = reading.User, Password = reading.Password }, deadline: DateTime.UtcNow + Timeout);
-                    (_current, _reading) = (index, new(given, reading));
-                    return _token = new(login.Token, Time.GetTimestamp());
-                }
-                catch (RpcException error) when (error.IsAuthenticationOff())
-                {
-                    return _token = null;
-                }
-                catch (RpcException error) when (error.IsDenied() && (attempt < candidates.Length || reading != readings[^1]))
-                {
-                    // The next reading or candidate may have the current password.
-                }
+                var login = await member.AuthenticateAsync(new() { Name = user, Password = password }, deadline: DateTime.UtcNow + Timeout);
+                _current = index;
+                return _token = new(login.Token, Time.GetTimestamp());
+            }
+            catch (RpcException error) when (error.IsAuthenticationOff())
+            {
+                return _token = null;
+            }
+            catch (RpcException error) when (error.IsDenied() && attempt < candidates.Length)
+            {
+                // The next candidate may have the current password.
+            }
+            catch (RpcException error) when (error.IsDenied() && HasStrayCharacters(user, password))
+            {
+                const string Remedy = "quotes, spaces and line breaks around the user or the password count as part of it, so remove them";
+                throw new RpcException(new(error.StatusCode, $"{error.Status.Detail}; {Remedy}"), error.Trailers);
             }
         }
     }
-
-    private (string User, string Password) GetAccepted((string, string) given) =>
-        _reading is { } reading && reading.Given == given ? reading.Accepted : given;
-
-    private sealed record Reading((string, string) Given, (string, string) Accepted);
 
     private sealed record Token(string Text, long IssuedAt);
 }

@@ -31,7 +31,7 @@ public sealed class ConnectionOptions(string prefix, string variablePrefix, (str
     /// <summary>Also reads the certificates once, so that a mistake in them is not reported as a failed connection.</summary>
     public ConnectionFlags Read(ParseResult parsed, Func<string, string?> environment)
     {
-        var certificates = new ClientCertificates(GetFile(_authority), GetFile(_certificate), GetFile(_key));
+        var certificates = new ClientCertificates(Get(_authority), Get(_certificate), Get(_key));
         certificates.Read();
         var scheme = (certificates.AuthorityFile ?? certificates.CertificateFile) is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps;
         var endpoints = Get(_endpoints) ?? "127.0.0.1:2379";
@@ -40,11 +40,11 @@ public sealed class ConnectionOptions(string prefix, string variablePrefix, (str
             select MemberChannel.ParseUrl(text.Contains("://", StringComparison.Ordinal) ? text : $"{scheme}://{text}")
                 ?? throw new FormatException($"invalid endpoint '{text}': expected HOST:PORT, or an http or https URL");
 
-        // The login decides whether quotes and line ends belong to the credentials.
+        // Quotes and spaces can belong to a password.
         (string, string)? user = (Get(_user) is null ? null : GetExact(_user), GetExact(_password)) switch
         {
             (null, _) => null,
-            ({ } name, { } password) when Get(_password) is not null || !name.Contains(':', StringComparison.Ordinal) => (name, password),
+            ({ } name, { } password) => (name, password),
             ({ } both, _) when both.Split(':', 2) is [var name, var password] => (name, password),
             ({ } name, _) => (name, AskForPassword()),
         };
@@ -52,9 +52,8 @@ public sealed class ConnectionOptions(string prefix, string variablePrefix, (str
 
         string? Get(Option<string> flag) => NullIfEmpty(parsed.GetValue(flag) ?? Variables.Read(environment, NameOf(flag)));
 
-        string? GetExact(Option<string> flag) => NullIfEmpty(parsed.GetValue(flag) ?? Variables.FindExact(environment, NameOf(flag)));
-
-        string? GetFile(Option<string> flag) => GetExact(flag) is var exact && File.Exists(exact) ? exact : Get(flag);
+        string? GetExact(Option<string> flag) =>
+            NullIfEmpty(SettingText.TrimCarriageReturn(parsed.GetValue(flag) ?? Variables.FindExact(environment, NameOf(flag)) ?? ""));
 
         string NameOf(Option<string> flag) => VariableOf(flag.Name[2..], variablePrefix);
 

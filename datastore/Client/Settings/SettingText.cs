@@ -26,6 +26,9 @@ public static class SettingText
 
     public static string Trim(string text) => text.Trim().Trim(ByteOrderMark).Trim();
 
+    /// <summary>Removes what a shell leaves of a Windows line end. Any other character can belong to a secret.</summary>
+    public static string TrimCarriageReturn(string text) => text.EndsWith('\r') ? text[..^1] : text;
+
     public static bool IsQuoted(string text) => text is ['"', .., '"'] or ['\'', .., '\''];
 
     internal static IOException ExplainZeroBytes(string path) =>

@@ -3,6 +3,7 @@
 using System.CommandLine;
 using Grpc.Core;
 using Raft.Client;
+using Raft.Client.Settings;
 using Raft.Operator.Api;
 using Raft.Operator.Effects.Access;
 using Raft.Operator.Effects.Members;
@@ -33,7 +34,7 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
     public required MemberProbe Probe { get; init; }
 
     public (string User, string Password)? Login =>
-        UserSecret.Text(Secret, "password") is { } password ? (UserSecret.Text(Secret, "username") ?? "", password) : null;
+        ReadLine(Secret, "password") is { } password ? (ReadLine(Secret, "username") ?? "", password) : null;
 
     /// <summary>Null if the connection does not use TLS.</summary>
     public TlsCredentials? Credentials => CredentialsIn(Secret);
@@ -147,6 +148,10 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
         Client.Dispose();
         Forward.Dispose();
     }
+
+    /// <summary>A Secret that was created from a file has that file's byte order mark and line end.</summary>
+    private static string? ReadLine(V1Secret? secret, string key) =>
+        secret?.Data?.TryGetValue(key, out var bytes) == true ? SettingText.Decode(bytes).TrimEnd('\r', '\n') : null;
 
     private static IEnumerable<string> PodsOf(RaftCluster cluster) => Enumerable.Range(0, cluster.Spec.Replicas)
         .Select(ClusterNames.Of(cluster).Pod).Union((cluster.Status.Members ?? []).Select(member => member.Name));

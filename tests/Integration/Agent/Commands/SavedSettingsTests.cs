@@ -74,7 +74,7 @@ public sealed class SavedSettingsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_login_tries_the_exact_password_before_it_removes_line_ends_and_quotes()
+    public async Task A_login_loses_only_a_final_carriage_return()
     {
         await using var scenario = await BackupScenario.StartAsync(options: "--bcrypt-cost=4");
         await scenario.Writers.StopAsync();
@@ -89,15 +89,21 @@ public sealed class SavedSettingsTests : IDisposable
         await auth.AuthEnableAsync(new());
         var variables = CommandRun.VariablesOf(scenario)
             .ToDictionary(static pair => $"\uFEFF{pair.Key}", static pair => $"\"{pair.Value}\"\r");
-        (string, string, int)[] logins =
-        [
-            ("root\r", "secret\r", 0), ("\"root\"", "\"secret\"", 0), ("'root:secret'\r", "\r", 0), ("odd", "'secret' \r", 0),
-            ("quoted\r", "'secret'\r", 0), ("root\r", "wrong\r", 75),
-        ];
-        foreach (var (user, password, code) in logins)
+        (string, string)[] accepted = [("root\r", "secret\r"), ("root:secret\r", "\r"), ("odd", "'secret' \r\r"), ("quoted", "'secret'\r")];
+        foreach (var (user, password) in accepted)
+            await LogInAsync(user, password, 0);
+
+        (string, string)[] stray = [("\"root\"", "secret"), ("root", "\"secret\""), ("'root:secret'\r", ""), ("root", "secret\n")];
+        foreach (var (user, password) in stray)
+            Assert.Contains("count as part of it", (await LogInAsync(user, password, 75)).Error, StringComparison.Ordinal);
+
+        Assert.DoesNotContain("count as part of it", (await LogInAsync("root\r", "wrong\r", 75)).Error, StringComparison.Ordinal);
+
+        Task<CommandRun> LogInAsync(string user, string password, int code)
         {
-            (variables["ETCDCTL_USER"], variables["ETCDCTL_PASSWORD"]) = (user, password);
-            await CommandRun.OfAsync(variables, ["rollback", "--prefix", "/app/", "--revision", $"{revision}", "--dry-run"], code);
+            variables["ETCDCTL_USER"] = user;
+            variables["ETCDCTL_PASSWORD"] = password;
+            return CommandRun.OfAsync(variables, ["rollback", "--prefix", "/app/", "--revision", $"{revision}", "--dry-run"], code);
         }
     }
 
