@@ -49,12 +49,12 @@ internal static class AgentCommand
             if (parsed.Errors is [var mistake, ..])
                 throw new FormatException(mistake.Message);
 
-            // A restore must stay possible in an emergency, and a standby has neither a key nor a retention.
-            var changesData = selected!.Name is "backup" or ArchiveCommand.Name or "verify"
-                || (selected.Name == "rollback" && PrefixRollbackCommand.Writes(call));
-            new VariableCheck(root.Subcommands.Prepend(root).SelectMany(static one => one.Options)).Run(environment, changesData, terminal);
-            foreach (var name in ProviderVariables.FindQuotedCredentials(environment))
-                terminal.Say($"warning: the quotes in {name} count as part of its value; remove them if the store rejects it.");
+            var mistakes = VariableCheck.FindMistakes(root.Subcommands.Prepend(root).SelectMany(static one => one.Options), environment);
+            if (mistakes.Count > 0 && ChangesData(parsed))
+                throw new FormatException($"nothing was written or deleted: {string.Join(". Also, ", mistakes)}");
+            mistakes.ForEach(one => terminal.Say($"warning: {one}."));
+            foreach (var name in ProviderVariables.FindQuoted(environment))
+                terminal.Say($"warning: the store's library can take the quotes in {name} as part of its value; remove them.");
             return await runAsync(call);
         }
         catch (Exception problem)
@@ -66,6 +66,14 @@ internal static class AgentCommand
             return code;
         }
     }
+
+    /// <summary>A restore only creates a new file, and must stay possible in an emergency.</summary>
+    private static bool ChangesData(ParseResult parsed) => parsed.CommandResult.Command.Name switch
+    {
+        "list" or "restore" => false,
+        "rollback" or "promote" => !parsed.GetValue<bool>("--dry-run"),
+        _ => true,
+    };
 
     private static (AgentFailure Failure, int ExitCode) Explain(Exception problem, bool isStopped, string command)
     {

@@ -23,8 +23,6 @@ internal static class PrefixRollbackCommand
             Prefix, TargetFlags.Time, TargetFlags.Revision, DryRun, Yes,
         };
 
-    public static bool Writes(CommandContext call) => !call.Get(DryRun);
-
     public static async Task<int> RunAsync(CommandContext call)
     {
         var target = TargetFlags.Read(call) ?? throw new FormatException("--to or --revision is missing");

@@ -3,6 +3,7 @@
 using Grpc.Net.Client;
 using Raft.AgentApi;
 using Raft.Client;
+using Raft.Client.Settings;
 
 namespace Raft.Agent.Members;
 
@@ -38,6 +39,6 @@ internal static class MemberChannels
             : access.Credentials?.User is { } user ? new(() => user) { Time = time }
             : null;
 
-        string Read(string name) => File.ReadAllText(Path.Combine(directory, name)).TrimEnd('\r', '\n');
+        string Read(string name) => SettingText.DecodeLine(File.ReadAllBytes(Path.Combine(directory, name)));
     }
 }

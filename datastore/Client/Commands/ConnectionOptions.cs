@@ -53,7 +53,7 @@ public sealed class ConnectionOptions(string prefix, string variablePrefix, (str
         string? Get(Option<string> flag) => NullIfEmpty(parsed.GetValue(flag) ?? Variables.Read(environment, NameOf(flag)));
 
         string? GetExact(Option<string> flag) =>
-            NullIfEmpty(SettingText.TrimCarriageReturn(parsed.GetValue(flag) ?? Variables.FindExact(environment, NameOf(flag)) ?? ""));
+            NullIfEmpty(SettingText.CleanSecret(parsed.GetValue(flag) ?? Variables.FindExact(environment, NameOf(flag)) ?? ""));
 
         string NameOf(Option<string> flag) => VariableOf(flag.Name[2..], variablePrefix);
 

@@ -8,18 +8,28 @@ namespace Raft.Client.Settings;
 /// <summary>Splits a file into arguments. Its lines often come from a shell script, with quotes, comments and backslashes.</summary>
 public static partial class FlagFile
 {
-    public static List<SettingValue> Read(string path) =>
-    [
-        .. SettingText.ReadFile(path).Split('\r', '\n').Select(SettingText.Trim).Where(static line => !line.StartsWith('#'))
-            .SelectMany(Split),
-    ];
+    public static List<string> Read(string path, ICollection<string> problems)
+    {
+        var lines = SettingText.ReadFile(path).Split('\r', '\n').Select(SettingText.Trim).Where(static line => !line.StartsWith('#'));
+        List<string> arguments = [];
+        foreach (var word in lines.SelectMany(Split))
+        {
+            if (word.Groups["quoted"] is not { Success: true } quoted)
+            {
+                arguments.AddRange(CommandLineParser.SplitCommandLine(word.Value));
+                continue;
+            }
 
-    private static IEnumerable<SettingValue> Split(string line) =>
-        Word().Matches(line).TakeWhile(static word => word.Value != "#").Where(static word => word.Value != "\\").SelectMany(Unquote);
+            arguments.Add(word.Groups["flag"].Value + quoted.Value);
+            if (QuotedPath.FindProblem($"'{quoted.Value}'") is { } problem)
+                problems.Add($"{path}: {problem}");
+        }
 
-    private static IEnumerable<SettingValue> Unquote(Match word) => word.Groups["quoted"] is { Success: true } quoted
-        ? [new(word.Groups["flag"].Value + quoted.Value, word.Value.Replace("\"", "", StringComparison.Ordinal))]
-        : CommandLineParser.SplitCommandLine(word.Value).Select(static text => new SettingValue(text));
+        return arguments;
+    }
+
+    private static IEnumerable<Match> Split(string line) =>
+        Word().Matches(line).TakeWhile(static word => word.Value != "#").Where(static word => word.Value != "\\");
 
     /// <summary>Single quotes count only around a whole word or value, so that an apostrophe in a name stays.</summary>
     [GeneratedRegex("""(?<flag>-[\w-]+[=:])?'(?<quoted>[^']*)'(?=\s|$)|(?:"[^"]*"?|[^\s"])+""")]

@@ -21,13 +21,15 @@ public static class SettingText
         return reader.ReadToEnd();
     }
 
+    public static string DecodeLine(byte[] bytes) => Decode(bytes).TrimEnd('\r', '\n');
+
     /// <summary>Removes the spaces, line ends and byte order marks around a value, and then one pair of quotes.</summary>
     public static string Clean(string text) => Trim(text) is var trimmed && IsQuoted(trimmed) ? trimmed[1..^1] : trimmed;
 
     public static string Trim(string text) => text.Trim().Trim(ByteOrderMark).Trim();
 
-    /// <summary>Removes what a shell leaves of a Windows line end. Any other character can belong to a secret.</summary>
-    public static string TrimCarriageReturn(string text) => text.EndsWith('\r') ? text[..^1] : text;
+    /// <summary>Removes the byte order mark and the carriage return that a shell leaves. Anything else can belong to a secret.</summary>
+    public static string CleanSecret(string text) => (text.EndsWith('\r') ? text[..^1] : text).TrimStart(ByteOrderMark);
 
     public static bool IsQuoted(string text) => text is ['"', .., '"'] or ['\'', .., '\''];
 

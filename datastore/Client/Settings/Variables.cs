@@ -9,10 +9,14 @@ public static partial class Variables
 {
     /// <summary>Returns the value to use, or null if the variable is unset or empty.</summary>
     public static string? Read(Func<string, string?> environment, string name) =>
-        Find(environment, name)?.Effective is [_, ..] text ? text : null;
+        SettingText.Clean(FindExact(environment, name) ?? "") is [_, ..] text ? text : null;
 
-    public static SettingValue? Find(Func<string, string?> environment, string name) =>
-        FindExact(environment, name) is { } text ? new(SettingText.Clean(text), text.Trim()) : null;
+    /// <summary>Describes the variables whose quotes are part of an existing path.</summary>
+    public static IEnumerable<string> FindQuotedPaths(Func<string, string?> environment, IEnumerable<string> names) =>
+        from name in names
+        let problem = QuotedPath.FindProblem(FindExact(environment, name))
+        where problem is not null
+        select $"{name}: {problem}";
 
     /// <summary>Returns the unchanged value. The name in the first line of a file can begin with its byte order mark.</summary>
     public static string? FindExact(Func<string, string?> environment, string name) =>

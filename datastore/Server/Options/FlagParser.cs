@@ -12,15 +12,15 @@ internal sealed class FlagParser
 {
     public FlagParser(IEnumerable<string> arguments, List<string> problems)
     {
-        var rest = new Queue<SettingValue>(arguments.SelectMany(argument =>
-            argument is ['@', _, ..] ? ReadResponseFile(argument[1..], problems) : [new(argument)]));
-        while (rest.TryDequeue(out var argument) && argument.Text != "--")
+        var rest = new Queue<string>(arguments.SelectMany(argument =>
+            argument is ['@', _, ..] ? ReadResponseFile(argument[1..], problems) : [argument]));
+        while (rest.TryDequeue(out var argument) && argument != "--")
         {
             if (Read(argument, rest) is { } problem)
                 problems.Add(problem);
         }
 
-        problems.AddRange(rest.Select(argument => $"unexpected argument '{argument.Text}' after --"));
+        problems.AddRange(rest.Select(argument => $"unexpected argument '{argument}' after --"));
     }
 
     /// <summary>The values by the name of their setting. They can be empty.</summary>
@@ -33,11 +33,11 @@ internal sealed class FlagParser
     public bool WantsVersion { get; private set; }
 
     /// <summary>Returns the arguments in a file that was given as <c>@FILE</c>.</summary>
-    private static List<SettingValue> ReadResponseFile(string path, List<string> problems)
+    private static List<string> ReadResponseFile(string path, List<string> problems)
     {
         try
         {
-            return FlagFile.Read(path);
+            return FlagFile.Read(path, problems);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -46,9 +46,8 @@ internal sealed class FlagParser
         }
     }
 
-    private string? Read(SettingValue word, Queue<SettingValue> rest)
+    private string? Read(string argument, Queue<string> rest)
     {
-        var argument = word.Text;
         if (argument is "gateway" or "grpc-proxy")
             return $"there is no command '{argument}'; etcd's own {argument} can connect to this server";
         if (argument is not ['-', _, ..])
@@ -62,11 +61,10 @@ internal sealed class FlagParser
             return null;
 
         var setting = SettingList.Find(name);
-        var literal = word.Literal.Split(['=', ':'], 2).ElementAtOrDefault(1);
         var isBoolean = setting is { IsBoolean: true };
         if (value is null && rest.TryPeek(out var next)
-            && (isBoolean ? SettingValues.TryFlag(next.Text) is not null : next.Text is not ['-', '-', ..]))
-            (value, literal) = rest.Dequeue();
+            && (isBoolean ? SettingValues.TryFlag(next) is not null : next is not ['-', '-', ..]))
+            value = rest.Dequeue();
         if (setting is null && name != "config-file")
             return $"unknown flag --{name}";
 
@@ -74,11 +72,11 @@ internal sealed class FlagParser
         if (isBoolean ? value is "" && name == "force-new-cluster" : value is null)
             return $"--{name} needs a value";
 
-        var written = isBoolean && string.IsNullOrEmpty(value) ? new SettingValue("true") : new(value!, literal!);
+        var text = isBoolean && string.IsNullOrEmpty(value) ? "true" : value!;
         if (setting is null)
-            ConfigFile = written.Effective;
+            ConfigFile = text;
         else
-            Values[setting.Name] = new GivenValue(written, $"--{name}");
+            Values[setting.Name] = new GivenValue(text, $"--{name}");
         return null;
     }
 }

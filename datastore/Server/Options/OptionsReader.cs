@@ -16,6 +16,11 @@ internal static class OptionsReader
     public const string OwnPrefix = "RAFT_";
     private const string EtcdPrefix = "ETCD_";
 
+    private static IEnumerable<string> KnownVariables =>
+        from prefix in new[] { OwnPrefix, EtcdPrefix }
+        from name in SettingList.All.SelectMany(setting => setting.Names).Append("config-file")
+        select Setting.ToVariable(prefix, name);
+
     /// <summary>
     /// Returns the parsed options. If the settings are invalid or the user requested help, returns null options and an exit code.
     /// </summary>
@@ -40,8 +45,8 @@ internal static class OptionsReader
             return (null, 0);
         }
 
-        var directory = FindDataDirectory(flags.Values, own, file, etcd);
-        var options = Combine(setting => Select(setting, flags.Values, own, file, etcd), problems);
+        problems.AddRange(Variables.FindQuotedPaths(environment, KnownVariables));
+        var options = Combine(setting => Find(setting.Name, flags.Values, own, file, etcd), problems);
         if (problems.Count == 0)
         {
             // The released versions ignored ETCD_* variables, and read an empty flag as "true".
@@ -56,7 +61,7 @@ internal static class OptionsReader
                 FormerDataDirectory = Released("data-dir") ?? $"{Released("name") ?? "default"}.raft",
                 EtcdDataDirectory = OfEtcd("data-dir") ?? $"{OfEtcd("name") ?? "default"}.etcd",
             };
-            var notice = directory.KeepsQuotes ? directory.QuotesWarning : DescribeLeadingQuote(options.DataDirectory);
+            var notice = DescribeLeadingQuote(options.DataDirectory);
             return (notice is null ? options : options.WithNotice(notice), 0);
         }
 
@@ -74,7 +79,8 @@ internal static class OptionsReader
         var flags = new FlagParser(arguments, problems);
         var file = FindFile(flags, environment).Path is [_, ..] path ? new ConfigurationFile(path, problems).Read() : [];
         var (own, etcd) = (ReadVariables(OwnPrefix, environment), ReadVariables(EtcdPrefix, environment));
-        var options = Apply(setting => names.Contains(setting.Name) ? Select(setting, flags.Values, own, file, etcd) : null, problems);
+        problems.AddRange(Variables.FindQuotedPaths(environment, KnownVariables));
+        var options = Apply(setting => names.Contains(setting.Name) ? Find(setting.Name, flags.Values, own, file, etcd) : null, problems);
         options = problems.Count == 0 ? OptionsCheck.CompleteIdentity(options, problems) : options;
         return problems.Count == 0 ? options : throw new SettingException(string.Join("; ", problems));
     }
@@ -110,8 +116,7 @@ internal static class OptionsReader
     /// <summary>Returns the variables that look like settings, but are none.</summary>
     public static IEnumerable<string> FindUnknownVariables(IEnumerable<string> variables) =>
         from prefix in new[] { OwnPrefix, EtcdPrefix }
-        let known = SettingList.All.SelectMany(setting => setting.Names).Append("config-file")
-        from variable in variables.Except(known.Select(name => Setting.ToVariable(prefix, name)))
+        from variable in variables.Except(KnownVariables)
         where variable.StartsWith(prefix, StringComparison.Ordinal) && !Variables.IsOfService(variable)
         select variable;
 
@@ -126,32 +131,13 @@ internal static class OptionsReader
             ? (own, true)
             : (Variables.Read(environment, $"{EtcdPrefix}CONFIG_FILE"), false);
 
-    private static GivenValue? Select(Setting setting, params Dictionary<string, GivenValue>[] sources) =>
-        setting.Name == "data-dir" && FindDataDirectory(sources) is { KeepsQuotes: true } quoted
-            ? new GivenValue(quoted, "--data-dir")
-            : Find(setting.Name, sources);
-
     private static GivenValue? Find(string name, params Dictionary<string, GivenValue>[] sources) =>
         sources.Select(source => source.GetValueOrDefault(name)).FirstOrDefault(value => value is { Text.Length: > 0 });
-
-    /// <summary>Quotes can also be in the name, from which the default is derived.</summary>
-    private static SettingValue FindDataDirectory(params Dictionary<string, GivenValue>[] sources)
-    {
-        return new(Select(static value => value.Text), Select(static value => value.Literal));
-
-        string Select(Func<SettingValue, string> reading)
-        {
-            return First("data-dir") ?? $"{First("name") ?? "default"}.raft";
-
-            string? First(string name) => sources.Where(source => source.ContainsKey(name)).Select(source => reading(source[name].Written))
-                .FirstOrDefault(static text => text.Length > 0);
-        }
-    }
 
     private static Dictionary<string, GivenValue> ReadVariables(string prefix, Func<string, string?> environment) =>
         (from setting in SettingList.All
          from variable in setting.Names.Select(name => Setting.ToVariable(prefix, name))
-         let value = Variables.Find(environment, variable)
-         where value is { Literal.Length: > 0 }
+         let value = Variables.Read(environment, variable)
+         where value is not null
          select (setting.Name, new GivenValue(value, variable))).DistinctBy(pair => pair.Name).ToDictionary();
 }

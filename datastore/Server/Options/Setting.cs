@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Client.Settings;
-
 namespace Raft.Server.Options;
 
 /// <summary>A setting that can be specified as a flag, an environment variable or a configuration file key.</summary>
@@ -35,14 +33,7 @@ internal sealed record Setting(string Name, string Default, string Description, 
 }
 
 /// <summary>A value, and the flag, variable or line that has supplied it.</summary>
-internal sealed record GivenValue(string Text, string Origin)
-{
-    public GivenValue(SettingValue value, string origin)
-        : this(value.Effective, origin) => Written = value;
-
-    /// <summary>The readings with and without quotes.</summary>
-    public SettingValue Written { get; } = new(Text);
-}
+internal sealed record GivenValue(string Text, string Origin);
 
 /// <summary>Thrown when a setting has an invalid value. The message describes the valid values.</summary>
 internal sealed class SettingException(string message) : Exception(message);

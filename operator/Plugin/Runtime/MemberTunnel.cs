@@ -151,7 +151,7 @@ internal sealed record MemberTunnel(PortForward Forward, string Host, V1Secret? 
 
     /// <summary>A Secret that was created from a file has that file's byte order mark and line end.</summary>
     private static string? ReadLine(V1Secret? secret, string key) =>
-        secret?.Data?.TryGetValue(key, out var bytes) == true ? SettingText.Decode(bytes).TrimEnd('\r', '\n') : null;
+        secret?.Data?.TryGetValue(key, out var bytes) == true ? SettingText.DecodeLine(bytes) : null;
 
     private static IEnumerable<string> PodsOf(RaftCluster cluster) => Enumerable.Range(0, cluster.Spec.Replicas)
         .Select(ClusterNames.Of(cluster).Pod).Union((cluster.Status.Members ?? []).Select(member => member.Name));

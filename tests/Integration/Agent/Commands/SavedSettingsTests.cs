@@ -15,40 +15,60 @@ public sealed class SavedSettingsTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Theory]
-    [InlineData("RAFT_AGENT_ENCRYPTION_KEYFILE", "RAFT_AGENT_ENCRYPTION_KEY_FILE")]
-    [InlineData("RAFT_AGENT_ENCRIPTOIN_KEY_FILE", "RAFT_AGENT_ENCRYPTION_KEY_FILE")]
-    [InlineData("RAFT_AGENT_ENCRYPTION_KEY", "RAFT_AGENT_ENCRYPTION_KEY_FILE")]
-    [InlineData("raft_agent_encryption_key_file", "RAFT_AGENT_ENCRYPTION_KEY_FILE")]
-    [InlineData("RAFT_ENCRYPTION_KEY_FILE", "RAFT_AGENT_ENCRYPTION_KEY_FILE")]
-    [InlineData("RAFT_AGENT_PREVIOUS_KEY_FILE", "RAFT_AGENT_PREVIOUS_KEY_FILES")]
-    [InlineData("RAFT_AGENT_KEY", "RAFT_AGENT_ENCRYPTION_KEY_FILE")]
-    [InlineData("RAFT_AGENT_KEY_FILE", "RAFT_AGENT_ENCRYPTION_KEY_FILE")]
-    [InlineData("RAFT_AGENT_KEEP_MONTHS", "RAFT_AGENT_KEEP_MONTHLY")]
-    [InlineData("RAFT_AGENT_KEPP_LAST", "RAFT_AGENT_KEEP_LAST")]
-    [InlineData("RAFT_AGENT_RETENTION_DAYS", "RAFT_AGENT_")]
-    public async Task A_misspelled_key_or_retention_stops_the_commands_that_write(string name, string nearest)
+    [InlineData("RAFT_AGENT_ENCRYPTION_KEYFILE")]
+    [InlineData("\uFEFFRAFT_AGENT_ENCRIPTOIN_KEY_FILE")]
+    [InlineData("RAFT_AGENT_ENCRYPTION_KEY")]
+    [InlineData("raft_agent_encryption_key_file")]
+    [InlineData("RAFT_ENCRYPTION_KEY_FILE")]
+    [InlineData("RAFT_AGNET_KEEP_LAST")]
+    [InlineData("RAFT_AGENT_PREVIOUS_KEY_FILE")]
+    [InlineData("RAFT_AGENT_KEY")]
+    [InlineData("RAFT_AGENT_KEY_FILE")]
+    [InlineData("RAFT_AGENT_KEEP_MONTHS")]
+    [InlineData("RAFT_AGENT_KEPP_LAST")]
+    [InlineData("RAFT_AGENT_RETENTION_DAYS")]
+    [InlineData("RAFT_AGENT_STROE")]
+    [InlineData("RAFT_AGENT_ENDPOINTS")]
+    [InlineData("RAFT_AGENT_SOURCE_KEY_FILE")]
+    public async Task An_unknown_variable_stops_the_commands_that_change_data(string name)
     {
-        Dictionary<string, string> variables = new() { ["RAFT_AGENT_STORE"] = _folder.FullName, [name] = "1" };
-        var warning = $"unknown variable {name}; the nearest name is {nearest}";
+        Dictionary<string, string> variables = new() { ["RAFT_AGENT_STORE"] = _folder.FullName, ["ETCDCTL_ENDPOINTS"] = ":", [name] = "1" };
+        var mistake = $"unknown variable {name.TrimStart('\uFEFF')}; correct its name";
 
-        foreach (var command in new[] { "backup", "archive", "verify", "rollback --prefix /a --revision 1" })
+        foreach (var command in new[] { "backup", "archive", "verify", "rollback --prefix /a --revision 1", "follow", "promote" })
         {
             var run = await CommandRun.OfAsync(variables, command.Split(' '), AgentExitCodes.InvalidTask);
-            Assert.Matches($"{warning}.*\nerror: nothing was written or deleted", run.Error);
+            Assert.StartsWith($"error: nothing was written or deleted: {mistake}", run.Error, StringComparison.Ordinal);
         }
-
-        Assert.Contains(warning, (await CommandRun.OfAsync(variables, ["list"])).Error, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("RAFT_AGENT_STROE", "RAFT_AGENT_STORE")]
-    [InlineData("RAFT_AGENT_ENDPOINTS", "ETCDCTL_ENDPOINTS")]
-    [InlineData("RAFT_AGENT_SOURCE_KEY_FILE", "RAFT_AGENT_SOURCE_KEY")]
-    public async Task Another_unknown_variable_gets_only_a_warning(string name, string nearest)
+    [InlineData("list", "--store or RAFT_AGENT_STORE is missing")]
+    [InlineData("restore file", "--store or RAFT_AGENT_STORE is missing")]
+    [InlineData("rollback --prefix /a --revision 1 --dry-run --endpoints :", "invalid endpoint")]
+    [InlineData("promote --dry-run --endpoints :", "invalid endpoint")]
+    public async Task The_other_commands_warn_of_an_unknown_variable_and_continue(string command, string next)
     {
-        var run = await CommandRun.OfAsync(new() { [name] = "1" }, ["backup"], AgentExitCodes.InvalidTask);
+        var run = await CommandRun.OfAsync(new() { ["RAFT_AGENT_STROE"] = "1" }, command.Split(' '), AgentExitCodes.InvalidTask);
 
-        Assert.Matches($"{name}; the nearest name is {nearest}\\.\nerror: --store or RAFT_AGENT_STORE is missing", run.Error);
+        Assert.Matches($"^warning: unknown variable RAFT_AGENT_STROE.*\nerror: {next}", run.Error);
+    }
+
+    [Fact]
+    public async Task A_folder_with_the_quotes_of_a_variable_in_its_name_stops_a_backup()
+    {
+        // A path that begins with a quote is relative to the working directory.
+        var store = Directory.CreateDirectory($"'{Path.GetRandomFileName()}'");
+        try
+        {
+            var run = await CommandRun.OfAsync(new() { ["RAFT_AGENT_STORE"] = store.Name }, ["backup"], AgentExitCodes.InvalidTask);
+
+            Assert.Contains($"{store.FullName} exists", run.Error, StringComparison.Ordinal);
+        }
+        finally
+        {
+            store.Delete();
+        }
     }
 
     [Fact]
@@ -74,7 +94,7 @@ public sealed class SavedSettingsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_login_loses_only_a_final_carriage_return()
+    public async Task A_login_loses_only_a_byte_order_mark_and_a_final_carriage_return()
     {
         await using var scenario = await BackupScenario.StartAsync(options: "--bcrypt-cost=4");
         await scenario.Writers.StopAsync();
@@ -89,7 +109,8 @@ public sealed class SavedSettingsTests : IDisposable
         await auth.AuthEnableAsync(new());
         var variables = CommandRun.VariablesOf(scenario)
             .ToDictionary(static pair => $"\uFEFF{pair.Key}", static pair => $"\"{pair.Value}\"\r");
-        (string, string)[] accepted = [("root\r", "secret\r"), ("root:secret\r", "\r"), ("odd", "'secret' \r\r"), ("quoted", "'secret'\r")];
+        (string, string)[] accepted =
+            [("root\r", "secret\r"), ("root:secret\r", "\r"), ("odd", "'secret' \r\r"), ("quoted", "\uFEFF'secret'\r")];
         foreach (var (user, password) in accepted)
             await LogInAsync(user, password, 0);
 
@@ -108,13 +129,14 @@ public sealed class SavedSettingsTests : IDisposable
     }
 
     [Fact]
-    public void The_secret_of_a_store_loses_a_carriage_return_only_with_the_other_variables()
+    public void The_variables_of_a_store_lose_a_carriage_return_and_keep_their_quotes()
     {
-        Dictionary<string, string> variables = new() { ["AWS_SECRET_ACCESS_KEY"] = "'secret'\r", ["AWS_PROFILE"] = "'a'" };
-        Assert.Equal([("AWS_PROFILE", "a")], ProviderVariables.FindRepairs(variables));
+        Dictionary<string, string> variables =
+            new() { ["\uFEFFAWS_ACCESS_KEY_ID"] = "a\r", ["AWS_SECRET_ACCESS_KEY"] = "'b'\r", ["AWS_PROFILE"] = "\r", ["OTHER"] = "'c'\r" };
 
-        variables["AWS_PROFILE"] = "\r";
-        Assert.Equal([("AWS_SECRET_ACCESS_KEY", "'secret'"), ("AWS_PROFILE", null)], ProviderVariables.FindRepairs(variables));
-        Assert.Equal(["AWS_SECRET_ACCESS_KEY"], ProviderVariables.FindQuotedCredentials(variables));
+        var repairs = ProviderVariables.FindRepairs(variables);
+
+        Assert.Equal([("AWS_ACCESS_KEY_ID", "a"), ("AWS_SECRET_ACCESS_KEY", "'b'"), ("AWS_PROFILE", null)], repairs);
+        Assert.Equal(["AWS_SECRET_ACCESS_KEY"], ProviderVariables.FindQuoted(variables));
     }
 }

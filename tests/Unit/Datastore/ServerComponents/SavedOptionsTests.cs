@@ -3,6 +3,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Raft.Client.Connections;
+using Raft.Client.Settings;
 using Raft.Server.Options;
 
 namespace Raft.ServerComponents.Tests;
@@ -53,6 +54,12 @@ public sealed class SavedOptionsTests : IDisposable
         Assert.Contains(Remedy, Assert.Throws<IOException>(() => PemText.Read(pem)).Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("'secret' \n")]
+    [InlineData("\uFEFF'secret' \r\n")]
+    public void A_password_file_loses_only_its_byte_order_mark_and_its_line_end(string text) =>
+        Assert.Equal("'secret' ", SettingText.DecodeLine(Encoding.UTF8.GetBytes(text)));
+
     [Fact]
     public void A_PEM_file_can_end_with_a_zero_byte()
     {
@@ -74,27 +81,28 @@ public sealed class SavedOptionsTests : IDisposable
         Assert.Contains("begins with a quote", Assert.Single(Read([$"--data-dir={directory}"]).Notices), StringComparison.Ordinal);
 
     [Fact]
-    public void A_directory_with_quotes_in_its_name_stays_in_use_while_it_holds_data()
+    public void A_quoted_value_is_refused_while_a_directory_has_its_quotes_in_its_name()
     {
         // A path that begins with a quote is relative to the working directory.
-        var name = $"'{Path.GetRandomFileName()}'";
-        var literal = Directory.CreateDirectory($"{name}.raft");
-        var quoted = Directory.CreateDirectory(name);
+        var plain = Path.GetRandomFileName();
+        var name = $"'{plain}'";
+        var flags = $"@{Save(Encoding.UTF8.GetBytes($"--data-dir={name}"))}";
+        Assert.Equal(plain, Read([flags]).DataDirectory);
+
+        var directory = Directory.CreateDirectory(name);
         try
         {
-            var flags = $"@{Save(Encoding.UTF8.GetBytes($"--data-dir={name}"))}";
-            Assert.Equal(name.Trim('\''), Read([flags]).DataDirectory);
+            string[] errors = [Refuse([flags]), Refuse([], ("ETCD_DATA_DIR", $"{name}\r"))];
+            Assert.All(errors, error => Assert.Contains($"{directory.FullName} exists", error, StringComparison.Ordinal));
+            Assert.Throws<SettingException>(() => OptionsReader.ReadOnly(["data-dir"], [], one => one == "RAFT_DATA_DIR" ? name : null));
+            Assert.Equal(directory.FullName, Read([], ("RAFT_DATA_DIR", directory.FullName)).DataDirectory);
 
-            literal.CreateSubdirectory("log");
-            quoted.CreateSubdirectory("log");
-            ServerOptions[] all = [Read([flags]), Read([], ("ETCD_DATA_DIR", name)), Read([], ("RAFT_NAME", name))];
-            Assert.Equal([name, name, literal.Name], all.Select(options => options.DataDirectory));
-            Assert.All(all, options => Assert.Contains("holds data", Assert.Single(options.Notices), StringComparison.Ordinal));
+            directory.MoveTo($"{name}.raft");
+            Assert.Contains($"{name}.raft exists", Refuse([], ("RAFT_NAME", name)), StringComparison.Ordinal);
         }
         finally
         {
-            literal.Delete(recursive: true);
-            quoted.Delete(recursive: true);
+            directory.Delete();
         }
     }
 
