@@ -126,9 +126,9 @@ soak: ## let clients come and go, and check that nothing in a member grows
 surroundings: ## say where real clients fare worse than with etcd or the last release
 ## It tries outages, crashes and more, in about 13 minutes.
 ## BASE=commit and CANDIDATE=commit select the builds
-## ONLY=fuse,outage- selects cases; UPDATE=1 updates docs/surroundings.md
+## ONLY=fuse,outage- selects cases; UPDATE=1 updates the report
 	@BASE='$(BASE)' CANDIDATE='$(CANDIDATE)' tests/Integration/Surroundings/run.sh $(if $(ONLY),--only '$(ONLY)') \
-		$(if $(filter-out 0,$(UPDATE)),--report docs/surroundings.md)
+		$(if $(filter-out 0,$(UPDATE)),--report tests/Integration/Surroundings/README.md)
 
 planted-faults: ## break each promise of docs/guarantees.md, and require that its test fails
 ## It works in a copy of the checkout.

@@ -45,7 +45,7 @@ public sealed class ControlComparisonTests
     public void A_row_needs_a_recovery_a_time_and_a_reason(string row) => Assert.Throws<FormatException>(() => Accept(row));
 
     [Fact]
-    public void The_compatibility_page_names_only_existing_conditions() =>
+    public void The_report_names_only_existing_conditions() =>
         Assert.All(AcceptedDifferences.Load().Entries, static entry => ConditionList.Find(entry.Condition));
 
     [Theory]

@@ -5,10 +5,10 @@ using Raft.Surroundings.Tests.Verdicts;
 
 namespace Raft.Surroundings.Tests.Comparing;
 
-/// <summary>The outcomes that the compatibility page accepts, even if a control's are better.</summary>
+/// <summary>The outcomes that the report accepts, even if a control's are better.</summary>
 internal sealed class AcceptedDifferences
 {
-    public const string Page = "docs/reference/compatibility.md", Heading = "## Outages and restarts";
+    public const string Page = "tests/Integration/Surroundings/README.md", Heading = "## Accepted differences";
 
     private static readonly Dictionary<string, ClientVerdict> Acceptable =
         new() { ["late"] = ClientVerdict.Late, ["error"] = ClientVerdict.Error };
