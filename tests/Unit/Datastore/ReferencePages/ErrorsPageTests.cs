@@ -18,6 +18,9 @@ public sealed partial class ErrorsPageTests
     /// <summary>The gRPC library sends this message before the request reaches the server's own code.</summary>
     private const string LibraryMessage = "Received message exceeds the maximum configured message size.";
 
+    /// <summary>This class only replays the log entries of an old release, so no client receives its errors.</summary>
+    private const string ReplayClass = "CostLimitReplay";
+
     private static readonly string[][] Rows =
     [
         .. from line in File.ReadLines(Path.Combine(Repository.Root, "docs", "reference", "errors.md"))
@@ -30,6 +33,7 @@ public sealed partial class ErrorsPageTests
         string.Concat(
             from project in new[] { "KeyValue", "Node", "Serving", "Storage", "Server" }
             from file in Directory.EnumerateFiles(Path.Combine(Repository.Root, "datastore", project), "*.cs", SearchOption.AllDirectories)
+            where Path.GetFileNameWithoutExtension(file) != ReplayClass
             select File.ReadAllText(file)),
         "");
 
@@ -70,7 +74,7 @@ public sealed partial class ErrorsPageTests
 
     /// <summary>Returns the values of all static fields of a type, in the assembly of another one.</summary>
     private static IEnumerable<T> ConstantsOf<T>(Type neighbor) => neighbor.Assembly.GetTypes()
-        .Where(static type => !type.ContainsGenericParameters)
+        .Where(static type => !type.ContainsGenericParameters && type.Name != ReplayClass)
         .SelectMany(static type => type.GetFields(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static))
         .Where(static field => field.FieldType == typeof(T))
         .Select(static field => (T)field.GetValue(null)!);
