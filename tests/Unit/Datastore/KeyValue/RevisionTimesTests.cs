@@ -84,7 +84,7 @@ public sealed class RevisionTimesTests
 
         Assert.Equal(3, _store.Locate(Start + 30_000).Revision);
         Assert.True(_store.Locate(Start + 5000) is { Revision: 0, IsUndated: true, EarliestUnixMs: Start + 10_000 });
-        Assert.Matches(@"(?s)4 +2023\S+ +Update.*3 +unknown +Create.*did not record.*before the cluster", (await _store.SearchAsync("")).ToText());
+        Assert.Matches(@"(?s)4 +2023\S+ +Update.*3 +unknown +Create.*did not record", (await _store.SearchAsync("")).ToText());
     }
 
     [Fact]

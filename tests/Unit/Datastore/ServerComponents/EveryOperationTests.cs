@@ -26,7 +26,7 @@ public sealed class EveryOperationTests
     private static readonly Operation[] WithIgnoredResponse =
         [Operation.MemberAttributes, Operation.RaiseClusterVersion, Operation.SetQuota, Operation.Standby];
 
-    private readonly TestCluster _cluster = new TestCluster().Elect().UseLatestVersion();
+    private readonly TestCluster _cluster = new TestCluster().Elect();
     private readonly ulong _session;
 
     public EveryOperationTests()
