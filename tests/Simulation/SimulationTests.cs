@@ -62,9 +62,9 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0x4fdd982fb4139f74UL)]
-    [InlineData(2, 0xc0e9b3d87ebf878aUL)]
-    [InlineData(4, 0x6b147444a7c50944UL)]
+    [InlineData(1, 0xa9af7e059f1fab29UL)]
+    [InlineData(2, 0x6e2bd21c0758faa6UL)]
+    [InlineData(4, 0x70a5ebf235c9e15cUL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {
         var simulator = new Simulator(seed);

@@ -8,7 +8,7 @@ namespace Raft.Transport.Connections;
 /// <summary>Refuses a peer that has no cluster version in common with this member.</summary>
 internal static class PeerVersions
 {
-    /// <summary>Stands for the range of a peer that sends none.</summary>
+    /// <summary>The range of a peer that sends none.</summary>
     public static VersionRange Unnamed => new() { Min = 1, Max = 2, Software = "0.1.0 or earlier" };
 
     public static VersionRange Own(PeerOptions options) =>

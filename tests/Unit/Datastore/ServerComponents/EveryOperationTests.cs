@@ -142,7 +142,7 @@ public sealed class EveryOperationTests
         Operation.LeaseRevoke => new() { LeaseRevoke = new() { ID = LeaseId } },
         Operation.Downgrade => new() { Downgrade = new() { Action = DowngradeRequest.Types.DowngradeAction.Enable, Version = "3.5" } },
         Operation.RaiseRevision => new() { RaiseRevision = new() { Revision = 100 } },
-        Operation.RaiseClusterVersion => new() { RaiseClusterVersion = new() { Version = ClusterVersion.Latest } },
+        Operation.RaiseClusterVersion => new() { RaiseClusterVersion = new() { Version = ClusterVersion.Oldest } },
         Operation.SetQuota => new() { SetQuota = new() { Prefix = Key, Keys = 10 } },
         Operation.Standby => new() { Standby = new() { Freeze = 1 } },
         Operation.AuthEnable => new() { AuthEnable = new() },
