@@ -8,7 +8,6 @@ using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
 using Raft.Client.Commands;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.Agent.Commands.StandbyText;

@@ -3,7 +3,6 @@
 using Grpc.Core;
 using Raft.AgentApi;
 using Raft.Client;
-using Raft.Protocol;
 using Raft.Protocol.V1;
 
 namespace Raft.Agent.Following;

@@ -2,7 +2,6 @@
 
 using Grpc.Core;
 using Raft.Client;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.Protocol.V1.StandbyState.Types;

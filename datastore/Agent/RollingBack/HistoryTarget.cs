@@ -2,7 +2,6 @@
 
 using Raft.AgentApi;
 using Raft.Client.Commands;
-using Raft.Protocol;
 
 namespace Raft.Agent.RollingBack;
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Grpc.Core;
 using Raft.AgentApi;
 using Raft.Client.Commands;
 using Raft.Protocol;

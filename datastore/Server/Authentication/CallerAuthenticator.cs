@@ -6,7 +6,6 @@ using Grpc.Core;
 using Raft.Client.Connections;
 using Raft.KeyValue.Auth;
 using Raft.Node;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Calls;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.KeyValue.Migration;
-using Raft.Server.BackgroundTasks;
 using Raft.Server.Space;
 using Raft.Serving;
 using Raft.Storage.Ordered;

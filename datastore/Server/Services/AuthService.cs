@@ -5,7 +5,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Requests;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Authentication;

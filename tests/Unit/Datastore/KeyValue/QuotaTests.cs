@@ -4,7 +4,6 @@ using Google.Protobuf;
 using Raft.Backup.Bolt;
 using Raft.InMemory;
 using Raft.KeyValue.Tenants;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.KeyValue.Tests.TestCommands;

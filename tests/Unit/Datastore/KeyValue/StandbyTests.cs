@@ -2,7 +2,6 @@
 
 using CsCheck;
 using Raft.KeyValue.Standby;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.KeyValue.Tests.TestCommands;

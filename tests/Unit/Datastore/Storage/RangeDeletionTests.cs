@@ -2,9 +2,6 @@
 
 using Google.Protobuf;
 using Raft.KeyValue.Ports;
-using Raft.Node;
-using Raft.Node.Applying;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Serving;
 using Raft.Storage.Ordered;
