@@ -155,13 +155,10 @@ internal static class StateMutations
 
     private sealed class SkipsTombstones(SimulatedStore store) : StoreWrapper(store)
     {
-        private const byte Tombstone = 0x80;
-
         private int _tombstones;
 
         public override void Write(OrderedBatch batch) => Real.Write(Of(batch.Writes.Where(write =>
-            write.Kind != OrderedWriteKind.Put || write.Key.Span[0] != (byte)'k' || (write.Value.Span[^1] & Tombstone) == 0
-                || ++_tombstones % 5 != 0)));
+            write.Kind != OrderedWriteKind.Put || write.Key.Span[0] != (byte)'d' || ++_tombstones % 5 != 0)));
     }
 
     private sealed class OmitsKeyspacesFromSnapshot(SimulatedStore store, string keyspaces) : StoreWrapper(store)

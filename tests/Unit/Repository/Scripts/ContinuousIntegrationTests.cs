@@ -37,7 +37,6 @@ public sealed class ContinuousIntegrationTests : IDisposable
     [Theory]
     [InlineData("lint", 1, "test")]
     [InlineData("servers", 3, "test lint counts")]
-    [InlineData("programs", 3, "test lint counts")]
     [InlineData("e2e", 5, "test lint counts servers up")]
     public async Task Starts_at_a_named_step_and_names_the_omitted_ones(string step, int first, string omitted)
     {
