@@ -128,6 +128,22 @@ public sealed class MigrationTests
         Assert.Contains("runs at cluster version 2", cluster.Members[2].Process!.Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    [Trait("Needs", "releases")]
+    public async Task The_last_release_refuses_a_restored_directory_whose_revision_must_still_jump()
+    {
+        await using var cluster = new LocalCluster(new Release(Release.Ninth).Server, size: 1);
+        var member = cluster.Members[0];
+        new Release(Release.Ninth).ExtractFixture(cluster.Folder);
+        string[] arguments = ["snapshot", "restore", Path.Combine(cluster.Folder, "snapshot"), $"--data-dir={member.DataDirectory}"];
+        await using var restore = ChildProcess.Start(ServerProgram.Raft.Path, arguments);
+        Assert.Equal(0, await restore.WaitForExitAsync());
+
+        cluster.Start(member);
+
+        Assert.Equal(76, await member.Process!.WaitForExitAsync());
+    }
+
     private static async Task<string> AssertRefusesAsync(LocalCluster cluster, LocalMember member, params string[] options)
     {
         var before = DescribeFiles(member);
