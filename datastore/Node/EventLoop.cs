@@ -136,6 +136,9 @@ internal sealed class EventLoop
     /// <inheritdoc cref="Node.ClusterVersion"/>
     public uint ClusterVersion => Math.Max(_applier.Record.ClusterVersion, Protocol.ClusterVersion.Oldest);
 
+    /// <inheritdoc cref="Node.IsMigrating"/>
+    public bool IsMigrating => _applier.Record.ClusterVersion < Protocol.ClusterVersion.Oldest;
+
     public LeaseRequests Leases { get; }
 
     public LeaseHandover LeaseHandover { get; }

@@ -71,6 +71,9 @@ public sealed class Node
     /// <summary>The cluster version as of the applied index.</summary>
     public uint ClusterVersion => _loop.ClusterVersion;
 
+    /// <summary>Whether the store still records a version below the oldest supported one, which the leader has yet to raise.</summary>
+    public bool IsMigrating => _loop.IsMigrating;
+
     /// <inheritdoc cref="SpaceGate.IsFull"/>
     public bool AreVolumesFull => _loop.Space.IsFull;
 

@@ -20,6 +20,9 @@ public sealed record PeerOptions
     /// <summary>Returns the current cluster version. Peers that do not support it are rejected.</summary>
     public Func<uint> GetClusterVersion { get; init; } = static () => Protocol.ClusterVersion.Oldest;
 
+    /// <summary>Returns whether the store is still below the oldest supported cluster version. Peers below it are then rejected.</summary>
+    public Func<bool> IsMigrating { get; init; } = static () => false;
+
     /// <summary>Random ID of this member's data directory.</summary>
     public ulong DirectoryId { get; init; }
 

@@ -50,13 +50,16 @@ internal static class MemberStart
             await InitialState.WriteAsync(store, InitialIdentity.GetMembers(identity));
         }
 
-        var peers = MemberConfiguration.CreatePeerOptions(connections, options, directory);
+        RunningMember? member = null;
+        var peers = MemberConfiguration.CreatePeerOptions(connections, options, directory) with
+        {
+            IsMigrating = () => member?.Node.IsMigrating ?? true,
+        };
         var inbox = new NodeInbox(
             identity.ClusterId, store, source => removed($"member {source}"),
             source => failed(LostData.CreateError(identity, options, "was started before", $"member {source}")));
         var transport = new PeerTransport(peers, inbox, loggers.CreateLogger<PeerTransport>());
         var loop = new NodeLoop(options.HeartbeatInterval, log);
-        RunningMember? member = null;
         var scans = Channel.CreateUnbounded<Action<Action>>();
         var garbage = new BulkGarbage(new ProcessHeap());
         var ports = new NodePorts(

@@ -15,7 +15,7 @@ internal static class OlderPeers
         var responses = await MemberDiscovery.QueryVersionsAsync(urls, peers with { ClusterId = clusterId }, cancellation);
         return responses
             .Where(static peer => peer.Versions.Min < ClusterVersion.Oldest)
-            .Select(static peer => $"the member at {peer.Url} runs at cluster version {peer.Versions.Min}")
+            .Select(static peer => $"the member at {peer.Url} runs below cluster version {ClusterVersion.Oldest}")
             .FirstOrDefault();
     }
 }

@@ -37,6 +37,15 @@ internal static class PeerVersions
                 $"incompatible versions: {Name(older)} supports at most cluster version {older.Max}, but {Name(newer)} needs at least "
                 + $"{newer.Min} in this cluster. Upgrade all members that run {Name(older)}");
         }
+
+        // In a cluster that has reached the oldest version, such a peer is merely new, or behind.
+        if (peer.Min < ClusterVersion.Oldest && options.IsMigrating())
+        {
+            throw new PeerRejectedException(
+                Rejection.Types.Reason.UnsupportedVersion,
+                $"incompatible versions: {Name(own)} has migrated its data to cluster version {ClusterVersion.Oldest}, but {Name(peer)} "
+                + $"runs at {peer.Min}. Stop all members that run {Name(peer)}, and start them with {Name(own)}");
+        }
     }
 
     private static string Name(VersionRange range) => string.Concat(range.Software.Where(static c => !char.IsControl(c)).Take(64));

@@ -97,7 +97,7 @@ public sealed class MigrationTests
 
         cluster.Program = ServerProgram.Raft;
         var output = await AssertRefusesAsync(cluster, member, $"--initial-cluster={member.Name}={member.PeerUrl}");
-        Assert.Contains($"the member at {learner.PeerUrl} runs at cluster version", output, StringComparison.Ordinal);
+        Assert.Contains($"the member at {learner.PeerUrl} runs below cluster version 9", output, StringComparison.Ordinal);
 
         cluster.Program = old;
         cluster.Start(member);
@@ -125,7 +125,7 @@ public sealed class MigrationTests
         cluster.Start(cluster.Members[2]);
 
         Assert.NotEqual(0, await cluster.Members[2].Process!.WaitForExitAsync());
-        Assert.Contains("runs at cluster version 2", cluster.Members[2].Process!.Output, StringComparison.Ordinal);
+        Assert.Contains("runs below cluster version 9", cluster.Members[2].Process!.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -142,6 +142,28 @@ public sealed class MigrationTests
         cluster.Start(member);
 
         Assert.Equal(76, await member.Process!.WaitForExitAsync());
+    }
+
+    [Fact]
+    [Trait("Needs", "releases")]
+    public async Task A_migrated_member_does_not_work_with_peers_that_return_at_their_old_version()
+    {
+        var held = new Release(Release.Ninth).Server.With(Hold);
+        await using var cluster = await LocalCluster.StartAsync(held, size: 3);
+        await Task.WhenAll(cluster.Members.Select(static member => member.Process!.KillAsync()));
+        var migrated = cluster.Members[0];
+        cluster.Program = ServerProgram.Raft;
+        cluster.Start(migrated);
+        await LocalCluster.WaitUntilLiveAsync(migrated);
+
+        cluster.Program = held;
+        cluster.Start(cluster.Members[1]);
+        cluster.Start(cluster.Members[2]);
+
+        await cluster.WaitUntilReadyAsync(cluster.Members[1]);
+        await Until.TrueAsync("both sides name the cause", () => cluster.Members.TrueForAll(
+            static member => member.Process!.Output.Contains("has migrated its data", StringComparison.Ordinal)));
+        Assert.False(await migrated.ProbeAsync("/readyz"));
     }
 
     private static async Task<string> AssertRefusesAsync(LocalCluster cluster, LocalMember member, params string[] options)

@@ -32,6 +32,16 @@ public sealed class PeerVersionsTests
     }
 
     [Fact]
+    public void A_migrating_member_accepts_only_peers_that_have_migrated_too()
+    {
+        var options = Options(One) with { IsMigrating = static () => true };
+
+        PeerVersions.Check(new VersionRange { Min = 9, Max = 10 }, options);
+
+        Assert.Throws<PeerRejectedException>(() => PeerVersions.Check(new VersionRange { Min = 2, Max = 9 }, options));
+    }
+
+    [Fact]
     public void A_rejection_by_an_incompatible_peer_is_not_taken_for_data_loss()
     {
         var reply = new PeerReply { ClusterId = 7, MemberId = Two.Value, Rejection = new() { Reason = Reason.DataLost } };
