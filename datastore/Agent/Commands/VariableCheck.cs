@@ -24,7 +24,7 @@ internal static partial class VariableCheck
             from name in given.Except(used).Except(OfOperator)
             where name.StartsWith(CommandContext.VariablePrefix, StringComparison.OrdinalIgnoreCase) || Critical().IsMatch(name)
             where !Variables.IsOfService(name)
-            select $"unknown variable {name}; correct its name, or unset it";
+            select $"unknown variable {name}; correct its name, which --help shows for each flag, or unset it";
 
         // A template has probably lacked its value.
         var blank =
@@ -38,6 +38,6 @@ internal static partial class VariableCheck
     private static partial Regex Documented();
 
     /// <summary>The encryption and the retention, also with a wrong prefix. Other RAFT_ variables belong to the server.</summary>
-    [GeneratedRegex("(?i)^RAFT.*(ENCRYPTION_KEY_FILE|PREVIOUS_KEY_FILES|KEEP_(LAST|DAILY|WEEKLY|MONTHLY)|RECOVERY_WINDOW_DAYS)$")]
+    [GeneratedRegex(@"(?i)^\s*R[AFT]{3}.*(ENCRYPT|PREVIOUS_KEY|KEEP_(LAST|DAILY|WEEKLY|MONTHLY)|RECOVERY_WINDOW)")]
     private static partial Regex Critical();
 }

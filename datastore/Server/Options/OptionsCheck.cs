@@ -61,6 +61,11 @@ internal static class OptionsCheck
 
     private static void CheckIdentity(ServerOptions options, List<string> problems)
     {
+        if (DirectoryName.FindProblem(options.DataDirectory) is { } problem)
+        {
+            problems.Add(problem);
+        }
+
         problems.Require(options.Name.Length > 0, "--name must not be empty");
 
         // The initial cluster matters only at the first start.

@@ -14,7 +14,7 @@ internal static class SettingList
             (o, v) => o with { Name = v }),
         new(
             "data-dir", "", "Path to this member's data directory. Default: NAME.raft.",
-            (o, v) => o with { DataDirectory = DataDirectory(v) }),
+            (o, v) => o with { DataDirectory = v }),
         new(
             "portable-files", "false",
             "Use .NET's file API, as on other systems than Linux. Syncs are slower, and disk space is not reserved.",

@@ -120,22 +120,7 @@ internal static class SettingValues
         Enum.GetNames<T>().Contains(text.Trim(), StringComparer.OrdinalIgnoreCase)
             ? Enum.Parse<T>(text, ignoreCase: true)
             : throw new SettingException(
-                $"invalid value '{text}': expected {string.Join(", ", Enum.GetNames<T>().Select(name => name.ToLowerInvariant()))}");
-
-    /// <summary>Refuses to create a directory whose name was meant for a shell. The member would start empty, without its data.</summary>
-    public static string DataDirectory(string text)
-    {
-        var isForShell = text.StartsWith('~')
-            || text.StartsWith('$')
-            || text.Contains("${", StringComparison.Ordinal)
-            || text.Contains("$(", StringComparison.Ordinal)
-            || (text.EndsWith('\\') && !Path.EndsInDirectorySeparator(text));
-        return isForShell && !Directory.Exists(text)
-            ? throw new SettingException(
-                $"'{text}' does not exist, and only a shell interprets ~, $ and \\. Write the full path, with a space before a final \\. "
-                + "To use this very name, create the directory")
-            : text;
-    }
+                $"invalid value '{text}': expected {string.Join(" or ", Enum.GetNames<T>().Select(name => name.ToLowerInvariant()))}");
 
     /// <summary>Refuses a small number, which lacks its unit.</summary>
     public static long MemorySize(string text) => ByteSize.TryParse(text) is long bytes and (0 or >= 1_000_000)

@@ -20,6 +20,8 @@ public sealed class SavedSettingsTests : IDisposable
     [InlineData("RAFT_AGENT_ENCRYPTION_KEY")]
     [InlineData("raft_agent_encryption_key_file")]
     [InlineData("RAFT_ENCRYPTION_KEY_FILE")]
+    [InlineData("RAFT_ENCRYPTION_KEY")]
+    [InlineData("RATF_AGENT_ENCRYPTION_KEY_FILE")]
     [InlineData("RAFT_AGNET_KEEP_LAST")]
     [InlineData("RAFT_AGENT_PREVIOUS_KEY_FILE")]
     [InlineData("RAFT_AGENT_KEY")]

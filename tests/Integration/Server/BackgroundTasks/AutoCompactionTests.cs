@@ -10,7 +10,7 @@ namespace Raft.Server.Tests.BackgroundTasks;
 public sealed class AutoCompactionTests
 {
     [Theory]
-    [InlineData("--auto-compaction-mode=sometimes", "expected periodic, revision")]
+    [InlineData("--auto-compaction-mode=sometimes", "expected periodic or revision")]
     [InlineData("--auto-compaction-retention=soon", "invalid retention 'soon'")]
     [InlineData("--auto-compaction-retention=-1", "invalid retention '-1'")]
     [InlineData("--auto-compaction-retention=5ms", "a duration of at least 1s")]

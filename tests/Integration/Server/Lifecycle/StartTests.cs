@@ -28,7 +28,7 @@ public sealed class StartTests : IDisposable
     [InlineData("--peer-cert-allowed-hostname=a.test,*.b.test", "invalid name '*.b.test'")]
     [InlineData("--peer-cert-allowed-cn=,", "invalid list ','")]
     [InlineData("--initial-cluster=other=http://localhost:2380", "--initial-cluster must contain default")]
-    [InlineData("--initial-cluster-state=maybe", "expected new, existing, await")]
+    [InlineData("--initial-cluster-state=maybe", "expected new or existing or await")]
     [InlineData("--config-file=/nowhere.yaml", "cannot read '/nowhere.yaml'")]
     public async Task Reports_an_invalid_setting(string flag, string expected)
     {
