@@ -66,6 +66,8 @@ internal sealed class TestbedCluster : IAsyncDisposable
             cluster.Members = [.. cluster.All.Take(Size)];
             cluster.Members.ForEach(member => member.Start(isNewCluster: true, cluster.InitialCluster()));
             await cluster.WaitForLeaderAsync(ActiveTimeout.OfSeconds(120));
+            if (setup.HasPreviousRelease)
+                await cluster.UpgradeFirstMemberAsync();
             if (setup.HasUsers)
                 await TestbedAccess.EnableUsersAsync(cluster);
             return cluster;
@@ -256,6 +258,21 @@ internal sealed class TestbedCluster : IAsyncDisposable
             await Task.Delay(200);
         }
         throw new TimeoutException($"no member has accepted the request in time; last error: {last?.Status.Detail}");
+    }
+
+    /// <summary>All founders must run one release, and reach its cluster version before one of them is upgraded.</summary>
+    private async Task UpgradeFirstMemberAsync()
+    {
+        foreach (var member in Members)
+        {
+            await Until.TrueAsync(
+                $"member {member.Name} has the version of its release",
+                async () => await StatusAsync(member) is not null && await member.HasLatestVersionAsync());
+        }
+
+        await Members[0].KillAsync();
+        Members[0].Start(isNewCluster: false, InitialCluster());
+        await WaitForLeaderAsync(ActiveTimeout.OfSeconds(120));
     }
 
     private static async Task<Protocol.Etcd.Member?> FindAsync(TestbedMember member, TestbedMember wanted) =>

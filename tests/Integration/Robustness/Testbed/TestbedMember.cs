@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Processes;
 using Raft.Protocol.Etcd;
@@ -114,6 +115,14 @@ internal sealed class TestbedMember : IAsyncDisposable
             .. _setup.Flags,
         ];
         Restart();
+    }
+
+    /// <summary>Whether the member has applied the highest cluster version that it supports.</summary>
+    public async Task<bool> HasLatestVersionAsync()
+    {
+        using var call = new Protocol.V1.MemberStatus.MemberStatusClient(_channel).Watch(new() { Once = true });
+        var status = await call.ResponseStream.ReadAllAsync().SingleAsync();
+        return status.ClusterVersion == status.MaxClusterVersion;
     }
 
     /// <summary>Restarts the server with the same arguments, unless it is running.</summary>

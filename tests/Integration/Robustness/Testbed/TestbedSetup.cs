@@ -27,13 +27,11 @@ internal sealed record TestbedSetup(int Seed, DataFolders SkippedSyncs = DataFol
 
     public bool HasQuotas => Seed / 3 % 2 == 1;
 
-    /// <summary>Whether two of the first members run the previous release, until a fault replaces them.</summary>
+    /// <summary>Whether the previous release forms the cluster. Two members keep running it until a fault replaces them.</summary>
     public bool HasPreviousRelease => Seed / 6 % 2 == 1;
 
-    public bool StartsWithPreviousRelease(int member) => HasPreviousRelease && member is 1 or 2;
-
     /// <summary>Returns a member's program, and the flags that depend on its release.</summary>
-    public string[] FindServer(int member, bool isFounder) => isFounder && StartsWithPreviousRelease(member)
+    public string[] FindServer(int member, bool isFounder) => isFounder && HasPreviousRelease
         ? [ToolCache.GetPath("releases/previous/Server/Raft.Server", "tests/build-releases.sh previous")]
         : [ServerProgram.Raft.Path, $"--log-retention={(member % 2 == 0 ? "0" : "1h")}"];
 
