@@ -12,7 +12,8 @@ using YamlDotNet.RepresentationModel;
 namespace Raft.Documentation.Tests;
 
 /// <summary>
-/// Compares the interfaces with the list of those that have been released. For a release, UPDATE_RELEASED=1 adds the current ones.
+/// Compares the interfaces with those that the manual of the last release shows, and with its protocol. For a release, UPDATE_RELEASED=1
+/// adds the current ones.
 /// </summary>
 public sealed class ReleasedInterfaceTests
 {
@@ -46,7 +47,11 @@ public sealed class ReleasedInterfaceTests
 
         var released = await File.ReadAllLinesAsync(ListPath);
         if (Environment.GetEnvironmentVariable("UPDATE_RELEASED") == "1")
-            await File.WriteAllLinesAsync(ListPath, released.Union(current).Order(StringComparer.Ordinal));
+        {
+            var unshown = Reasons().Except(Find("docs", "*.md", @"(\w+)")).Select(reason => $"reason {reason}");
+            await File.WriteAllLinesAsync(ListPath, released.Union(current.Except(unshown)).Order(StringComparer.Ordinal));
+        }
+
         Assert.NotEmpty(released);
         Assert.Empty(released.Except(current));
     }

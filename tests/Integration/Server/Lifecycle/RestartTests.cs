@@ -63,7 +63,10 @@ public sealed partial class RestartTests
         while (!await restarted.ProbeAsync("/readyz"));
 
         Assert.All(denials, denial => Assert.DoesNotMatch(": $", denial));
-        Assert.DoesNotContain(results.Except(denials), result => !result.Contains(RestartedMember.NotCaughtUp, StringComparison.Ordinal));
+
+        // A renewal does not wait for the start, so it fails in its own way if the election takes long.
+        var otherResults = results.Except([.. denials, "Lease/LeaseKeepAlive: etcdserver: no leader"]);
+        Assert.DoesNotContain(otherResults, result => !result.Contains(RestartedMember.NotCaughtUp, StringComparison.Ordinal));
     }
 
     [Theory]
