@@ -64,7 +64,7 @@ public sealed partial class RestartTests
 
         Assert.All(denials, denial => Assert.DoesNotMatch(": $", denial));
 
-        // A renewal does not wait for the start, so it fails in its own way if the election takes long.
+        // A renewal does not wait for the start, so it fails with its own error if the election is slow.
         var otherResults = results.Except([.. denials, "Lease/LeaseKeepAlive: etcdserver: no leader"]);
         Assert.DoesNotContain(otherResults, result => !result.Contains(RestartedMember.NotCaughtUp, StringComparison.Ordinal));
     }
