@@ -93,6 +93,7 @@ internal sealed class LoadCommand
         var setup = await MachineDescription.DescribeAsync(part, plan, commit);
         var report = await (part switch
         {
+            Part.Calls => new CallsPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Large => new LargePart(plan, stop).RunAsync(),
             Part.Pause => new PausePart(plan, stop).RunAsync(),
             Part.Store => new StorePart(plan, GetPath(options, _tool), Split(options.GetValue(_only)), stop).RunAsync(),

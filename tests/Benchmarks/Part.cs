@@ -5,6 +5,7 @@ namespace Raft.Benchmarks;
 /// <summary>The parts of the benchmark, in the order of the report. Each part runs separately.</summary>
 internal enum Part
 {
+    Calls,
     Store,
     Lists,
     Growth,

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using System.Diagnostics;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+
+namespace Raft.Benchmarks.Calls.Rows;
+
+/// <summary>Times the calls of one row through one interface. The first call warms up, and only its responses are decoded.</summary>
+internal sealed class Trial(MethodDescriptor method, ICaller caller)
+{
+    private readonly List<double> _milliseconds = [];
+
+    /// <summary>Ends a stream at its first response, because every response contains the empty string.</summary>
+    public static ByteString FirstResponse => ByteString.Empty;
+
+    public string? Token { get; set; }
+
+    public double MedianMilliseconds => _milliseconds.Skip(1).Order().ElementAt((_milliseconds.Count - 1) / 2);
+
+    /// <param name="until">Ends a stream at the response that has a field with these bytes.</param>
+    /// <param name="cause">Runs after the first response. The time then counts from its start.</param>
+    public Task TimeAsync(IMessage request, ByteString? until = null, Func<Task>? cause = null) => CallAsync(request, until, cause);
+
+    /// <summary>Also checks that the responses together contain the expected number of items.</summary>
+    public async Task TimeAsync<TResponse>(IMessage request, long expected, Func<TResponse, long> count, ByteString? until = null)
+    {
+        var responses = await CallAsync(request, until, cause: null);
+        if (responses.Count == 0)
+            return;
+
+        var actual = responses.Cast<TResponse>().Sum(count);
+        if (actual != expected)
+            throw new InvalidOperationException($"{method.FullName} through {caller.Name}: expected {expected} items, got {actual}");
+    }
+
+    private async Task<List<IMessage>> CallAsync(IMessage request, ByteString? until, Func<Task>? cause)
+    {
+        var encoded = caller.Encode(request);
+        var end = until is null ? null : caller.EncodeField(until);
+        var responses = new List<byte[]>();
+        var caused = Task.CompletedTask;
+        var watch = Stopwatch.StartNew();
+        await foreach (var response in caller.CallAsync(method, encoded, Token))
+        {
+            responses.Add(response);
+            if (IsEnd(response))
+            {
+                watch.Stop();
+                break;
+            }
+
+            if (cause is not null && responses.Count == 1)
+            {
+                watch.Restart();
+                caused = cause();
+            }
+        }
+
+        _milliseconds.Add(watch.Elapsed.TotalMilliseconds);
+        await caused;
+        if (responses.Count == 0 || (end is not null && watch.IsRunning))
+            throw new InvalidOperationException($"{method.FullName} through {caller.Name} has ended without the expected response");
+        return _milliseconds.Count == 1 ? responses.ConvertAll(response => caller.Decode(method, response)) : [];
+
+        bool IsEnd(byte[] response) => end is not null && response.AsSpan().IndexOf(end) >= 0;
+    }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Benchmarks.Calls;
+using Raft.Benchmarks.Calls.Rows;
+using Raft.Benchmarks.Reports;
+using Raft.Benchmarks.Servers;
+
+namespace Raft.Benchmarks.Parts;
+
+/// <summary>Times each method through each interface, and the common commands.</summary>
+/// <param name="only">Selects the rows whose titles start with one of these.</param>
+internal sealed class CallsPart(BenchmarkPlan plan, string[]? only, CancellationToken stop)
+{
+    private const int WorstRows = 10;
+    private const double RowRatioGoal = 1.15, MeanRatioGoal = 0.5;
+
+    private readonly RatioTables _tables = new([.. plan.Servers.Select(static kind => kind.Name)]);
+
+    private static string Method => $"""
+        One client calls the leader of three members without TLS, over HTTP/2 for gRPC and HTTP/1.1 otherwise. It encodes requests
+        before the clock starts, and decodes responses after it has stopped.
+        A row is the median of {CallRound.Repetitions} calls after a first one, or of {CallRound.SlowRepetitions} for slow calls.
+        Each input has a cluster of its own, with `{CallRound.OperationsFlag}`.
+        Sizes and contents are seeded, values are parts of pods in JSON, and each listed key has two versions.
+
+        {InputTable}
+
+        The mean is geometric. It omits the rows that etcd lacks, and those in which etcd mostly waits for a timer, which are marked.
+        This server remembers a correct password, so its repeated logins need no hash. These methods have no row:
+
+        {string.Join('\n', CallRows.Omitted.Select(static method => $"- `{method.Key}`:\n  {method.Value}"))}
+        """;
+
+    private static string InputTable => Markdown.Table(
+        ["input", "listed keys", "their mean size (B)", "one value (B)", "keys of a lease or a delete", "leases, users, permissions"],
+        from input in Input.All
+        let sizes = new[] { input.Keys, input.ValueBytes, input.SingleBytes, input.Batch, input.Items }
+        select (string[])[input.Name, .. sizes.Select(static size => $"{size:N0}")]);
+
+    public async Task<PartReport> RunAsync()
+    {
+        foreach (var input in Input.All)
+        {
+            foreach (var kind in plan.Alternate(3))
+                await new CallRound(kind, input, plan.Data, stop).RunAsync(IsSelected, timing => _tables.Add(kind.Name, timing));
+        }
+
+        var rows = _tables.ListWorstFirst().ToList();
+        if (rows.Count == 0)
+            throw new ArgumentException("--only selects no row; give the start of a title, such as KV/Range or /metrics");
+        var text = $"{_tables.FormatMeans(RowRatioGoal)}\n\n{_tables.FormatRows(rows.Take(WorstRows))}";
+        return new([.. ListTargets(rows[0])], text, HasFailures: false)
+        {
+            Details = $"{_tables.FormatRows(rows)}\n\n",
+            Method = Method,
+            Headlines = [.. ListHeadlines(rows[0])],
+        };
+    }
+
+    private bool IsSelected(string title) => only is null || only.Any(start => title.StartsWith(start, StringComparison.Ordinal));
+
+    private IEnumerable<TargetRow> ListTargets(RowName worst)
+    {
+        foreach (var @interface in _tables.Interfaces)
+            yield return TargetRow.AtMost(MeanRatioGoal, $"{@interface}: mean / etcd", _tables.GetMeanRatio(ServerKind.Raft, @interface));
+        if (_tables.GetRatio(ServerKind.Raft, worst) is { } ratio)
+            yield return TargetRow.AtMost(RowRatioGoal, "worst row / etcd", new([ratio]));
+    }
+
+    private IEnumerable<Headline> ListHeadlines(RowName worst)
+    {
+        foreach (var @interface in _tables.Interfaces)
+            yield return Headline.Of($"{@interface}: mean of all rows (ms)", server => _tables.GetMeanTime(server, @interface));
+        yield return Headline.Of($"worst row, {worst} (ms)", server => _tables.GetTimes(server, worst));
+    }
+}
