@@ -174,10 +174,10 @@ compare: ## say what is worse than in the last release (about 15 minutes)
 ## ONLY=fleet,put-64 selects workloads
 	@BASE='$(BASE)' CANDIDATE='$(CANDIDATE)' tests/Benchmarks/compare.sh $(if $(ONLY),--only '$(ONLY)')
 
-bench: ## compare performance with etcd, and update docs/benchmarks.md
+bench: ## compare performance with etcd, and update the published results
 ## QUICK=1 takes three minutes; MICRO=1 runs the microbenchmarks
-## PART=zones, bystander, store, lists, growth, idle, tenants, limits,
-##   control-plane, fleets, endurance, disk, large or pause runs one part
+## PART=calls, zones, sizing, bystander, growth, tenants, limits, control-plane,
+##   fleets, endurance, migration, disk, large or pause runs one part
 ## BASELINE=other-build also measures that build
 	@tests/Benchmarks/run.sh $(if $(MICRO),micro) $(if $(QUICK),--quick) $(if $(KEYS),--keys $(KEYS)) \
 		$(if $(PART),--part $(PART)) $(if $(ONLY),--only '$(ONLY)') $(if $(BASELINE),--baseline '$(BASELINE)')

@@ -28,13 +28,11 @@ internal sealed class LoadCommand
     private readonly Option<string> _baseline = new("--baseline") { Description = "Path of another build of the server to compare with." };
     private readonly Option<string> _etcd = new("--etcd") { Description = "Path of etcd." };
     private readonly Option<string> _newerEtcd = new("--newer-etcd") { Description = "Path of etcd 3.6 or later." };
-    private readonly Option<string> _tool = new("--tool") { Description = "Path of etcd's benchmark tool." };
     private readonly Option<string> _etcdctl = new("--etcdctl") { Description = "Path of etcdctl." };
     private readonly Option<string> _apiServer = new("--api-server") { Description = "Path of kube-apiserver." };
     private readonly Option<string> _agent = new("--agent") { Description = "Path of the agent." };
     private readonly Option<string> _commit = new("--commit") { Description = "Commit of the server, for the report." };
-    private readonly Option<FileInfo> _report = new("--report") { Description = "The report in which to replace the results of the part." };
-    private readonly Option<FileInfo> _readme = new("--readme") { Description = "The README, which repeats some of the headlines." };
+    private readonly Option<DirectoryInfo> _publish = new("--publish") { Description = "The repository whose pages get the results." };
     private readonly Option<string> _table = new("--table") { Description = "Path of the table of counts." };
     private readonly Option<bool> _update = new("--update") { Description = "Replace the table of counts instead of checking it." };
 
@@ -43,7 +41,7 @@ internal sealed class LoadCommand
         var root = new RootCommand("Compares the performance of this server, etcd, and a server that responds without doing anything.")
         {
             _part, _quick, _rounds, _seconds, _only, _servers, _keys, _target, _noFaults,
-            _data, _raft, _baseline, _etcd, _newerEtcd, _tool, _etcdctl, _apiServer, _agent, _commit, _report, _readme, _table, _update,
+            _data, _raft, _baseline, _etcd, _newerEtcd, _etcdctl, _apiServer, _agent, _commit, _publish, _table, _update,
         };
         root.Validators.Add(result =>
         {
@@ -87,18 +85,15 @@ internal sealed class LoadCommand
         if (part == Part.Counts)
             return await new CountsPart(plan, stop).RunAsync(GetPath(options, _table), options.GetValue(_update));
 
-        var file = options.GetValue(_report)?.FullName;
-        if (file is not null)
-            new ReportPage(await File.ReadAllTextAsync(file, stop)).RequireBlocksOf(part);
+        var pages = options.GetValue(_publish) is { } repository ? new ReportPages(repository) : null;
+        pages?.RequireBlockOf(part);
         var setup = await MachineDescription.DescribeAsync(part, plan, commit);
         var report = await (part switch
         {
             Part.Large => new LargePart(plan, stop).RunAsync(),
             Part.Pause => new PausePart(plan, stop).RunAsync(),
-            Part.Store => new StorePart(plan, GetPath(options, _tool), Split(options.GetValue(_only)), stop).RunAsync(),
-            Part.Lists => new ListsPart(plan, GetPath(options, _apiServer), stop).RunAsync(),
             Part.Growth => new GrowthPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
-            Part.Idle => new IdlePart(plan, stop).RunAsync(),
+            Part.Sizing => new SizingPart(plan, stop).RunAsync(),
             Part.Bystander => new BystanderPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Tenants => new TenantsPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Limits => new LimitsPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
@@ -111,21 +106,15 @@ internal sealed class LoadCommand
             Part.Disk => new DiskPart(plan, stop).RunAsync(),
             _ => new WorkloadsPart(plan, stop).RunAsync(),
         });
-        Console.WriteLine($"{report.Details}{report.Format(setup)}\n");
+        if (report.Details.Length > 0)
+            Console.WriteLine($"{report.Details}\n");
+        Console.WriteLine($"{report.Format(report.Text, setup)}\n");
         if (report.Method.Length > 0)
             Console.WriteLine($"{report.Method}\n");
         if (report.Targets.Count > 0)
             Console.WriteLine(report.FormatTargets());
 
-        if (file is not null)
-        {
-            var page = new ReportPage(await File.ReadAllTextAsync(file, stop)).Update(part, report, setup);
-            await File.WriteAllTextAsync(file, page.Text, stop);
-            await File.WriteAllTextAsync(Path.ChangeExtension(file, ".svg"), page.DrawChart(), stop);
-            if (options.GetValue(_readme)?.FullName is { } readme)
-                await File.WriteAllTextAsync(readme, page.UpdateReadme(await File.ReadAllTextAsync(readme, stop)), stop);
-        }
-
+        pages?.Update(part, report, setup);
         return report.HasFailures ? 1 : 0;
     }
 
@@ -150,8 +139,6 @@ internal sealed class LoadCommand
             Keys = options.GetValue(_keys) ?? part switch
             {
                 Part.Large when !isQuick => LargePart.DefaultKeys,
-                Part.Store => StorePart.DefaultKeys,
-                Part.Lists => ListsPart.DefaultKeys,
                 Part.Growth or Part.Tenants when !isQuick => GrowthPart.DefaultKeys,
                 Part.ControlPlane => ControlPlanePart.DefaultKeys / (isQuick ? 10 : 1),
                 Part.Fleets => FleetsPart.DefaultAgents / (isQuick ? 10 : 1),

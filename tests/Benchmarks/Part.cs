@@ -5,17 +5,15 @@ namespace Raft.Benchmarks;
 /// <summary>The parts of the benchmark, in the order of the report. Each part runs separately.</summary>
 internal enum Part
 {
-    Store,
-    Lists,
+    Zones,
+    Sizing,
+    Workloads,
     Growth,
-    Idle,
     Bystander,
     ControlPlane,
     Fleets,
     Endurance,
     Migration,
-    Workloads,
-    Zones,
     Disk,
     Large,
     Pause,

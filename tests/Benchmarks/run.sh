@@ -2,15 +2,14 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Runs the same workloads against this server, etcd and a no-op server. Each runs as three local processes that sync their writes.
-# Prints the results. Without options other than --part, also replaces that part's results in docs/benchmarks.md.
+# Prints the results. Without options other than --part, also replaces that part's results in the pages that README.md lists.
 #   run.sh                     runs the workloads, which takes about 25 minutes
+#   run.sh --part calls        compares every method through gRPC and JSON, and the common commands, with one client
 #   run.sh --part zones        compares delays with slower syncs and a network between the members, in about 7 minutes
+#   run.sh --part sizing       compares idle members, their restart, and their CPU time per request, in under 6 minutes
 #   run.sh --part large        measures the memory usage and the restart time with 10 million keys
 #   run.sh --part pause        measures the longest pause of writes under full load for 10 minutes
-#   run.sh --part store        compares this server and etcd with large values, in about 12 minutes; another name is tool
-#   run.sh --part lists        compares lists of 40,000 pods, in about 5 minutes
 #   run.sh --part growth       compares operations on 100,000 and 1,000,000 keys; this takes about 25 minutes
-#   run.sh --part idle         compares the memory of members without requests, and their restart, in about 8 minutes
 #   run.sh --part bystander    measures a quiet client during ten disturbances, in about 25 minutes; --only fleet,leader selects some
 #   run.sh --part tenants      prints the disturbances of a busy user (list, compare, put), and the time for `usage`
 #   run.sh --part limits       fills each limit on memory of a member with 256 MiB and 800 agents; needs root; --only a+b combines them
@@ -88,8 +87,6 @@ if [ "${1:-}" = backup ]; then
   exec "$program" "$@" --data "$data" --raft "$server" --agent "$agent"
 fi
 
-options=(--readme "$repository/README.md")
-if [[ $* =~ --part[\ =]tool ]]; then set -- "${@/%tool/store}"; fi
 if [[ $* =~ --part[\ =]counts ]]; then exec "$program" --data "$data" --raft "$server" --table "$project/counts.md" "$@"; fi
 
 # The full volumes are mounted in a namespace, so that they disappear with the benchmark.
@@ -99,9 +96,9 @@ if [[ $* =~ --part[\ =](bystander|compare) ]]; then
 fi
 if [[ $* =~ --part[\ =]compare ]]; then exec "${run[@]}" --data "$data" --raft "$server" "$@"; fi
 
-if [[ $* =~ ^(--part[\ =][a-z-]+)?$ && $* != *tenants && $* != *limits ]]; then options+=(--report "$repository/docs/benchmarks.md"); fi
-if [[ $* =~ --part[\ =]store ]]; then options+=(--tool "$("$project/etcd-benchmark.sh")"); fi
-if [[ $* =~ --part[\ =](lists|control-plane|endurance|migration) ]]; then options+=(--api-server "$(find_api_server)"); fi
+options=()
+if [[ $* =~ ^(--part[\ =][a-z-]+)?$ && $* != *tenants && $* != *limits ]]; then options+=(--publish "$repository"); fi
+if [[ $* =~ --part[\ =](control-plane|endurance|migration) ]]; then options+=(--api-server "$(find_api_server)"); fi
 if [[ $* =~ --part[\ =](endurance|migration) ]]; then
   publish_agent
   options+=(--agent "$agent")

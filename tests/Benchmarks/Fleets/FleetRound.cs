@@ -16,7 +16,7 @@ internal sealed class FleetRound(TlsCluster cluster, int size, Action<string, do
 
     public const string FailedWrites = "fleet: failed puts and lease grants in the join", LostLeases = "fleet: lost leases",
         UnplannedElections = "fleet: unplanned elections", MedianPut = "changes: median put (ms)",
-        LongestDelay = "changes: longest time until an agent has one (ms)", Failover = "fleet: leader killed, until all are served (s)",
+        LongestDelay = "changes: longest time until an agent has one (ms)",
         Relists = "fleet: leader killed, agents that list again";
 
     /// <summary>How long a step waits for the last agent.</summary>

@@ -63,9 +63,8 @@ internal sealed class BystanderPart(BenchmarkPlan plan, string[]? only, Cancella
             Of(ServerKind.Raft, target.Disturbance, static seen => seen.MedianOverTimeMs(Phase.During, Activity.Put)), "ms"));
         return new([.. targets], text, HasFailures: false)
         {
-            Details = $"{ListDetails()}\n\n",
+            Details = ListDetails(),
             Method = string.Join('\n', methods),
-            Headlines = [Headline.Of(LongestCall, LongestOfAllRounds)],
         };
     }
 

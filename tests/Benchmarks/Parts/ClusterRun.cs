@@ -37,7 +37,7 @@ internal sealed class ClusterRun(BenchmarkPlan plan, ServerKind kind, Results re
     });
 
     /// <summary>Runs a workload for its duration, after a warm-up.</summary>
-    public Task MeasureAsync(Load load)
+    public Task<Measurement> MeasureAsync(Load load)
     {
         var seconds = plan.Seconds ?? load.Seconds;
         var warmUp = TimeSpan.FromSeconds(Math.Min(1, seconds / 4));
@@ -58,11 +58,12 @@ internal sealed class ClusterRun(BenchmarkPlan plan, ServerKind kind, Results re
 
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();
 
-    private async Task MeasureAsync(Load load, Func<Connections, MeasurementWindow, Task<Measurement>> run)
+    private async Task<Measurement> MeasureAsync(Load load, Func<Connections, MeasurementWindow, Task<Measurement>> run)
     {
         using var connections = await Connections.OpenAsync(Cluster, load.Target ?? plan.Target, stop);
         var measurement = await run(connections, new MeasurementWindow(Cluster, new DataDisk(plan.Data)));
         results.Add(kind.Name, load.Name, measurement);
         Print(load.Name, $"{measurement}");
+        return measurement;
     }
 }

@@ -72,15 +72,7 @@ internal sealed class ControlPlanePart(BenchmarkPlan plan, string apiServer, str
             The data includes the history. The list has pages of {PageKeys:N0} keys. etcdctl syncs its file to the members' disk. A member's
             time runs from its start until it serves a linearizable read. If a member does not catch up, the round ends there.{baseline}
             """);
-        return new([.. GetTargets()], text, HasFailures: _results.HasRefusals || _apiResults.HasRefusals)
-        {
-            Method = method,
-            Headlines =
-            [
-                Headline.Of("store on disk per GB of pods (GB)", server => Of(server, StoreSize)),
-                Headline.Of($"add a member with {small:0.#} GB of pods (s)", server => Of(server, $"{NewMember}: {Duration}")),
-            ],
-        };
+        return new([.. GetTargets()], text, HasFailures: _results.HasRefusals || _apiResults.HasRefusals) { Method = method };
     }
 
     private static async Task RecordRefusalsAsync(MeasuredCluster cluster, Action<string, double> record)

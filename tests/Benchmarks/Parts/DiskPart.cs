@@ -32,7 +32,7 @@ internal sealed class DiskPart(BenchmarkPlan plan, CancellationToken stop)
             The mixed workload runs with {plan.Keys:N0} objects and an interval of {Interval.TotalSeconds} s. Each client waits for
             {Pause.TotalMilliseconds} ms after a write. The table shows the largest data directory of each period in MiB, including the log.
             """;
-        return new([], text, HasFailures: false);
+        return new([], text, HasFailures: false) { Method = KubernetesLoad.Description };
     }
 
     private async Task<string[]> MeasureAsync(ServerKind kind)
@@ -52,7 +52,7 @@ internal sealed class DiskPart(BenchmarkPlan plan, CancellationToken stop)
             sizes[period] = Math.Max(sizes[period], cluster.DirectoryBytes);
         }
 
-        var writes = (await running).Count;
+        var writes = await running;
         var perWrite = (disk.WrittenBytes - writtenBefore) / 1024.0 / writes / cluster.Members.Count ?? double.NaN;
         return [kind.Name, Figure.Format(writes), Figure.Format(perWrite), .. sizes.Select(static bytes => Figure.Format(bytes >> 20))];
     }

@@ -49,15 +49,7 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
                 TargetRow.AtMost(
                     0.67, $"{NodesRound.CpuPerWrite} / baseline", _figures.RatioTo(ServerKind.Baseline, NodesRound.CpuPerWrite)),
             ],
-            text, HasFailures: _figures.HasRefusals)
-        {
-            Method = method,
-            Headlines =
-            [
-                Headline.Of($"serve {plan.Keys:N0} agents again after the leader is killed (s)", server =>
-                    _figures.Of(server, FleetRound.Failover)),
-            ],
-        };
+            text, HasFailures: _figures.HasRefusals) { Method = method };
 
         TargetRow AtMost(double limit, string title) =>
             TargetRow.AtMost(limit, title, _figures.Of(ServerKind.Raft, title) is var rounds && limit == 0 ? rounds.Highest : rounds);

@@ -42,21 +42,7 @@ internal sealed class GrowthPart(BenchmarkPlan plan, string[]? only, Cancellatio
             {GrowthRound.DeletionSecondsMax} s after the compaction. etcd keeps its file, so its window is at least this server's longest
             so far.
             """;
-        return new([.. _large.Titles.SelectMany(GetTargets)], text, HasFailures: false)
-        {
-            Method = method,
-            Headlines =
-            [
-                .. BothSizes(GrowthRound.Snapshot, static keys => $"snapshot of {keys:N0} keys"),
-                .. BothSizes(GrowthRound.Restart, static keys => $"restart with {keys:N0} keys of {GrowthRound.ValueBytes} B"),
-                .. BothSizes(GrowthRound.Revoke, static keys => $"revoke a lease with 10,000 keys, next to {keys:N0} others"),
-                .. BothSizes(GrowthRound.SlowestPut, static keys => $"slowest put while {keys:N0} deletions are compacted"),
-            ],
-        };
-
-        IEnumerable<Headline> BothSizes(string title, Func<int, string> headline) =>
-            from keys in new[] { _few, plan.Keys }
-            select Headline.Of($"{headline(keys)} (ms)", server => With(keys).Of(server, title));
+        return new([.. _large.Titles.SelectMany(GetTargets)], text, HasFailures: false) { Method = method };
     }
 
     private IEnumerable<TargetRow> GetTargets(string title)

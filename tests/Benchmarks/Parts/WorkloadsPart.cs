@@ -27,23 +27,7 @@ internal sealed class WorkloadsPart(BenchmarkPlan plan, CancellationToken stop)
         }
 
         var tables = new WorkloadTables(plan, _results);
-        return new(new WorkloadTargets(_results).Evaluate(), tables.Write(), _results.HasFailures)
-        {
-            Details = tables.WriteDetails(),
-            Headlines =
-            [
-                Throughput("linearizable gets/s, 64 clients", "get-64"), Throughput("puts/s, 64 clients", "put-64"),
-                Throughput("events/s, 1,000 streams that watch one key", "watch-1000"),
-                Headline.Of(
-                    $"memory with {plan.Keys:N0} small keys (MiB)", server => _results.Of(server, "get-64", static one => one.ResidentMiB)),
-                Headline.Of(
-                    $"restart with {plan.Keys:N0} keys of {KeySpace.ValueBytes} B (ms)",
-                    server => _results.Milliseconds(server, Moment.RestartWithData)),
-            ],
-        };
-
-        Headline Throughput(string title, string load) =>
-            Headline.Of(title, server => _results.Of(server, load, static one => one.PerSecond), isHigherBetter: true);
+        return new(new WorkloadTargets(_results).Evaluate(), tables.Write(), _results.HasFailures) { Details = tables.WriteDetails() };
     }
 
     private static bool HasTarget(ServerKind kind, Load load) => kind.IsDurable ? load.HasTarget : load.Name == LoadList.CeilingLoad;

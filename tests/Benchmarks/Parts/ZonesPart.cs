@@ -16,6 +16,9 @@ internal sealed class ZonesPart(BenchmarkPlan plan, string[]? only, Cancellation
     /// <summary>The delays may exceed the setting by this share, because threads must wake up and the real disk syncs too.</summary>
     private const double Excess = 0.25;
 
+    /// <summary>The workloads that the manual shows.</summary>
+    private static readonly string[] SummaryNames = ["zones-get-", "zones-renew-1-", "zones-put-"];
+
     private readonly List<ZoneLoad> _loads = [.. ZoneLoad.All.Where(load => load.IsSelected(only))];
     private readonly Results _results = new();
     private readonly List<(string Server, double Ms)> _roundTrips = [];
@@ -26,25 +29,16 @@ internal sealed class ZonesPart(BenchmarkPlan plan, string[]? only, Cancellation
         foreach (var kind in plan.Alternate(defaultRounds: 3))
             await MeasureAsync(kind);
 
-        var text = $"""
-            {FormatDelays()}
+        var details = $"""
+            {FormatDelays(_loads)}
 
             {FormatSetting()}
 
             Each cell of the first table is the median delay in milliseconds. The lead is etcd's delay divided by this server's.
             The store has {plan.Keys:N0} keys with values of {KeySpace.ValueBytes} bytes, and each workload runs for {Seconds} s per round.
             """;
-        return new([.. CheckGets(), .. plan.Servers.SelectMany(CheckSetting)], text, _results.HasFailures)
-        {
-            Headlines =
-            [
-                Delay($"three zones: put through the leader, {ZoneLoad.ManyClients} clients (ms)", "zones-put-32-leader"),
-                Delay($"three zones: get through followers, {ZoneLoad.ManyClients} clients (ms)", "zones-get-32-followers"),
-                Delay("three zones: renew a lease through the leader, 1 client (ms)", "zones-renew-1-leader"),
-            ],
-        };
-
-        Headline Delay(string title, string load) => Headline.Of(title, server => MedianMs(server, load));
+        var summary = FormatDelays(_loads.Where(static load => load.IsSelected(SummaryNames)));
+        return new([.. CheckGets(), .. plan.Servers.SelectMany(CheckSetting)], summary, _results.HasFailures) { Details = details };
     }
 
     private double Seconds => plan.Seconds ?? Load.ShortSeconds;
@@ -68,9 +62,9 @@ internal sealed class ZonesPart(BenchmarkPlan plan, string[]? only, Cancellation
         _syncs.Add((kind.Name, await ThreeZones.ReadSyncMsAsync(run.Cluster)));
     }
 
-    private string FormatDelays() => Markdown.Table(
+    private string FormatDelays(IEnumerable<ZoneLoad> loads) => Markdown.Table(
         ["request", "clients", "through", "physical limit", .. plan.Servers.Select(static kind => kind.Name), "lead"],
-        from one in _loads
+        from one in loads
         let load = one.Load
         let steps = Count(one.RoundTrips, "round trip") + (one.Syncs > 0 ? $", {Count(one.Syncs, "sync")}" : "")
         select (string[])

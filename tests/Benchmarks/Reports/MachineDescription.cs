@@ -28,7 +28,7 @@ internal static class MachineDescription
         var (cpu, kernel) = (Fact("/proc/cpuinfo", "model name"), Fact("/proc/sys/kernel/osrelease"));
         var disk = $"{new DriveInfo(plan.Data.FullName).DriveFormat} with syncs of {SyncMs(plan.Data):0.00} ms";
         return $"""
-            *Part `{ReportPage.NameOf(part)}`{rounds}: {string.Join(", ", builds)}.
+            *Part `{ReportPages.NameOf(part)}`{rounds}: {string.Join(", ", builds)}.
             {Environment.ProcessorCount} cores of {cpu}, {MemoryGiB():0} GiB, Linux {kernel}, {disk}.*
             """;
     }

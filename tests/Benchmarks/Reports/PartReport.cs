@@ -8,16 +8,21 @@ namespace Raft.Benchmarks.Reports;
 /// <param name="HasFailures">Whether a request failed, in which case no target counts as met.</param>
 internal sealed record PartReport(IReadOnlyList<TargetRow> Targets, string Text, bool HasFailures)
 {
-    /// <summary>The rows for the table and the chart at the top of the page.</summary>
+    /// <summary>The rows for the table in the repository's README.</summary>
     public IReadOnlyList<Headline> Headlines { get; init; } = [];
 
-    /// <summary>The Markdown text under "Methods", at the end of the page. Empty if a few lines of <see cref="Text"/> say it all.</summary>
+    /// <summary>The Markdown text for the benchmarks' README. Empty if a few lines of <see cref="Text"/> say it all.</summary>
     public string Method { get; init; } = "";
 
-    /// <summary>Further tables, which are printed but not published.</summary>
+    /// <summary>Further tables, which are published only if a page has a block for them.</summary>
     public string Details { get; init; } = "";
 
-    public string Format(string setup) => $"{(HasFailures ? "**Requests failed during this measurement.**\n\n" : "")}{Text}\n\n{setup}";
+    /// <summary>Returns some of the results, with the conditions under which they were measured.</summary>
+    public string Format(string results, string setup) =>
+        $"{(HasFailures ? "**Requests failed during this measurement.**\n\n" : "")}{results}\n\n{setup}";
+
+    public string FormatHeadlines() => Markdown.Table(
+        ["measurement", "time / etcd's"], Headlines.Select(static row => new[] { row.Title, Figure.Format(1 / row.Lead) }));
 
     public string FormatTargets() => Markdown.Table(
         ["measurement", "target", "measured", "met"],

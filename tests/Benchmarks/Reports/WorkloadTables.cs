@@ -54,8 +54,6 @@ internal sealed class WorkloadTables(BenchmarkPlan plan, Results results)
         database. Disk writes include only the data that reached the disk.
 
         {ListDetails()}
-
-
         """;
 
     private string Summarize() => Markdown.Table(

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Security.Cryptography;
 using Grpc.Core;
-using Raft.Benchmarks.Loads;
 using Raft.Protocol.Etcd;
 using static Raft.Benchmarks.Store.StoreClient;
 
@@ -14,8 +12,6 @@ namespace Raft.Benchmarks.Store;
 /// <param name="interval">The time between compactions, between lists, and between the leases of events.</param>
 internal sealed class KubernetesLoad(StoreClient client, int objects, TimeSpan interval, CancellationToken stop)
 {
-    public const int Clients = 32;
-
     public const string Description = """
         Each write compares the revision of its key and puts it: 40% update objects of 1 to 10 KiB, 40% are heartbeats of 300 B, and 20%
         create leased events of 700 B. Half of the objects never change. Three prefix watches receive previous values. At each interval,
@@ -26,10 +22,12 @@ internal sealed class KubernetesLoad(StoreClient client, int objects, TimeSpan i
     private const string Heartbeats = "/registry/leases/";
     private const string Events = "/registry/events/";
     private const int Nodes = 1_000;
+    private const int Clients = 32;
 
     private readonly ConcurrentDictionary<(string Prefix, long Number), long> _revisions = [];
     private long _lease;
     private long _events;
+    private long _writes;
 
     public async Task PrepareAsync()
     {
@@ -40,13 +38,13 @@ internal sealed class KubernetesLoad(StoreClient client, int objects, TimeSpan i
     }
 
     /// <param name="pause">The time that each client waits after a write.</param>
-    /// <returns>The latencies of the writes.</returns>
-    public async Task<LatencyHistogram> RunAsync(TimeSpan duration, TimeSpan pause)
+    /// <returns>The number of writes.</returns>
+    public async Task<long> RunAsync(TimeSpan duration, TimeSpan pause)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         end.CancelAfter(duration);
-        var parts = Enumerable.Range(0, Clients).Select(static _ => new LatencyHistogram()).ToList();
-        Task[] tasks = [WatchAsync(end.Token), MaintainAsync(end.Token), .. parts.Select(part => WriteAsync(part, pause, end.Token))];
+        var writers = Enumerable.Range(0, Clients).Select(_ => WriteAsync(pause, end.Token));
+        Task[] tasks = [WatchAsync(end.Token), MaintainAsync(end.Token), .. writers];
         var first = await Task.WhenAny(tasks);
         var hasFailed = !end.IsCancellationRequested;
         await end.CancelAsync();
@@ -54,12 +52,10 @@ internal sealed class KubernetesLoad(StoreClient client, int objects, TimeSpan i
         if (hasFailed)
             throw new InvalidOperationException("a client of the mixed workload has failed", first.Exception);
 
-        var all = new LatencyHistogram();
-        parts.ForEach(all.Add);
-        return all;
+        return _writes;
     }
 
-    private async Task WriteAsync(LatencyHistogram latencies, TimeSpan pause, CancellationToken end)
+    private async Task WriteAsync(TimeSpan pause, CancellationToken end)
     {
         while (true)
         {
@@ -77,9 +73,8 @@ internal sealed class KubernetesLoad(StoreClient client, int objects, TimeSpan i
                 Success = { new RequestOp { RequestPut = put } },
                 Failure = { new RequestOp { RequestRange = new() { Key = key } } },
             };
-            var started = Stopwatch.GetTimestamp();
             var response = await client.Kv.TxnAsync(request, cancellationToken: stop);
-            latencies.Record(Stopwatch.GetTimestamp() - started);
+            Interlocked.Increment(ref _writes);
             if (prefix != Events)
                 _revisions[(prefix, number)] = response.Responses[0].ResponseRange?.Kvs[0].ModRevision ?? response.Header.Revision;
             await Task.Delay(pause, end);
