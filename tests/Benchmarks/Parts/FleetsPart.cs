@@ -41,15 +41,15 @@ internal sealed class FleetsPart(BenchmarkPlan plan, string[]? only, Cancellatio
               API servers write these with a comparison, watch them, and compact. Every {duration.TotalSeconds} s of that,
               {NodesRound.FirstNodes:N0} nodes are added.
             """);
-        return new(
-            [
-                AtMost(0, FleetRound.FailedWrites), AtMost(0, FleetRound.LostLeases), AtMost(0, FleetRound.UnplannedElections),
-                AtMost(0, LimitFigures.Title), AtMost(50, FleetRound.MedianPut), AtMost(500, FleetRound.LongestDelay),
-                AtMost(0, FleetRound.Relists),
-                TargetRow.AtMost(
-                    0.67, $"{NodesRound.CpuPerWrite} / baseline", _figures.RatioTo(ServerKind.Baseline, NodesRound.CpuPerWrite)),
-            ],
-            text, HasFailures: _figures.HasRefusals) { Method = method };
+        TargetRow[] targets =
+        [
+            AtMost(0, FleetRound.FailedWrites), AtMost(0, FleetRound.LostLeases), AtMost(0, FleetRound.UnplannedElections),
+            AtMost(0, LimitFigures.Title), AtMost(50, FleetRound.MedianPut), AtMost(500, FleetRound.LongestDelay),
+            AtMost(0, FleetRound.Relists),
+            TargetRow.AtMost(
+                0.67, $"{NodesRound.CpuPerWrite} / baseline", _figures.RatioTo(ServerKind.Baseline, NodesRound.CpuPerWrite)),
+        ];
+        return new(targets, text, HasFailures: _figures.HasRefusals) { Method = method };
 
         TargetRow AtMost(double limit, string title) =>
             TargetRow.AtMost(limit, title, _figures.Of(ServerKind.Raft, title) is var rounds && limit == 0 ? rounds.Highest : rounds);
