@@ -22,20 +22,11 @@ internal sealed class RatioTables(IReadOnlyList<string> servers)
         _figures.RecorderOf(server)($"{timing.Row}", timing.Milliseconds);
     }
 
-    public Series GetTimes(string server, RowName row) => _figures.Of(server, $"{row}");
-
     /// <summary>Returns the ratio of the two medians, or null if etcd lacks the row.</summary>
     public double? GetRatio(string server, RowName row) => GetTimes(server, row).Median / GetTimes(ServerKind.Etcd, row).Median;
 
     /// <summary>Returns all rows by this server's ratio. Those that etcd lacks come last.</summary>
     public IEnumerable<RowName> ListWorstFirst() => _rows.OrderByDescending(row => GetRatio(ServerKind.Raft, row));
-
-    /// <summary>Returns the geometric mean of the median times, over the rows that are compared. Empty if there are none.</summary>
-    public Series GetMeanTime(string server, string @interface)
-    {
-        var logarithms = ListCompared(@interface).Select(row => Math.Log(GetTimes(server, row).Median!.Value)).ToList();
-        return new(logarithms.Count == 0 ? [] : [Math.Exp(logarithms.Average())]);
-    }
 
     public Series GetMeanRatio(string server, string @interface) =>
         GetMeanTime(server, @interface).RelativeTo(GetMeanTime(ServerKind.Etcd, @interface));
@@ -58,6 +49,15 @@ internal sealed class RatioTables(IReadOnlyList<string> servers)
         let times = servers.Select(server => GetTimes(server, row).FormatMedian())
         let ratios = Builds.Select(build => Figure.Format(GetRatio(build, row)))
         select (string[])[row.DoesEtcdWait ? $"{row} (timer)" : $"{row}", .. times, .. ratios]);
+
+    private Series GetTimes(string server, RowName row) => _figures.Of(server, $"{row}");
+
+    /// <summary>Returns the geometric mean of the median times, over the rows that are compared. Empty if there are none.</summary>
+    private Series GetMeanTime(string server, string @interface)
+    {
+        var logarithms = ListCompared(@interface).Select(row => Math.Log(GetTimes(server, row).Median!.Value)).ToList();
+        return new(logarithms.Count == 0 ? [] : [Math.Exp(logarithms.Average())]);
+    }
 
     private IEnumerable<RowName> ListCompared(string @interface) => _rows.Where(row =>
         row.Interface == @interface && !row.DoesEtcdWait && servers.All(server => GetTimes(server, row).Rounds > 0));

@@ -51,7 +51,7 @@ internal sealed class CallsPart(BenchmarkPlan plan, string[]? only, Cancellation
         var text = $"{_tables.FormatMeans(RowRatioGoal)}\n\n{_tables.FormatRows(rows.Take(WorstRows))}";
         return new([.. ListTargets(rows[0])], text, HasFailures: false)
         {
-            Details = $"{_tables.FormatRows(rows)}\n\n",
+            Details = _tables.FormatRows(rows),
             Method = Method,
             Headlines = [.. ListHeadlines(rows[0])],
         };
@@ -70,7 +70,7 @@ internal sealed class CallsPart(BenchmarkPlan plan, string[]? only, Cancellation
     private IEnumerable<Headline> ListHeadlines(RowName worst)
     {
         foreach (var @interface in _tables.Interfaces)
-            yield return Headline.Of($"{@interface}: mean of all rows (ms)", server => _tables.GetMeanTime(server, @interface));
-        yield return Headline.Of($"worst row, {worst} (ms)", server => _tables.GetTimes(server, worst));
+            yield return new($"{@interface}: geometric mean", _tables.GetMeanRatio(ServerKind.Raft, @interface).Median);
+        yield return new($"worst row ({worst})", _tables.GetRatio(ServerKind.Raft, worst));
     }
 }

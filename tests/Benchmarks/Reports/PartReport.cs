@@ -22,7 +22,10 @@ internal sealed record PartReport(IReadOnlyList<TargetRow> Targets, string Text,
         $"{(HasFailures ? "**Requests failed during this measurement.**\n\n" : "")}{results}\n\n{setup}";
 
     public string FormatHeadlines() => Markdown.Table(
-        ["measurement", "time / etcd's"], Headlines.Select(static row => new[] { row.Title, Figure.Format(1 / row.Lead) }));
+        ["measurement", "time / etcd's"],
+        from row in Headlines
+        where row.Ratio is not null
+        select new[] { row.Title, Figure.Format(row.Ratio) });
 
     public string FormatTargets() => Markdown.Table(
         ["measurement", "target", "measured", "met"],

@@ -56,9 +56,9 @@ internal sealed class StoreClient(GrpcChannel channel, CancellationToken stop) :
         (await Kv.DeleteRangeAsync(new() { Key = All(prefix).Key, RangeEnd = All(prefix).RangeEnd }, cancellationToken: stop)).Deleted;
 
     /// <summary>Reads all pages at one revision, as Kubernetes does. Returns the mod revisions.</summary>
-    public async Task<List<long>> ListAsync(string prefix, long revision = 0, int pageKeys = PageKeys)
+    public async Task<List<long>> ListAsync(string prefix, int pageKeys = PageKeys)
     {
-        var (request, revisions) = (new RangeRequest(All(prefix)) { Limit = pageKeys, Revision = revision }, new List<long>());
+        var (request, revisions) = (new RangeRequest(All(prefix)) { Limit = pageKeys }, new List<long>());
         while (true)
         {
             var page = await Kv.RangeAsync(request, cancellationToken: stop);
@@ -68,16 +68,6 @@ internal sealed class StoreClient(GrpcChannel channel, CancellationToken stop) :
             request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key, 0]);
             request.Revision = request.Revision == 0 ? page.Header.Revision : request.Revision;
         }
-    }
-
-    /// <summary>Reads all keys with RangeStream, as Kubernetes 1.37 does. Returns the mod revisions.</summary>
-    public async Task<List<long>> StreamAsync(string prefix)
-    {
-        using var call = Kv.RangeStream(All(prefix), cancellationToken: stop);
-        var revisions = new List<long>();
-        while (await call.ResponseStream.MoveNext(stop))
-            revisions.AddRange(call.ResponseStream.Current.RangeResponse.Kvs.Select(static pair => pair.ModRevision));
-        return revisions;
     }
 
     public void Dispose() => Channel.Dispose();
