@@ -241,7 +241,7 @@ internal sealed class SessionTable(Overlay overlay, SessionState state, SessionL
     private (List<(long UnixMs, ulong Id)> Entries, long Next) ReadExpiryIndex(long until, int max)
     {
         var entries = new List<(long, ulong)>();
-        using var cursor = overlay.OpenCursor();
+        using var cursor = overlay.OpenCursor(KeyLayout.EndOf(KeyLayout.Expiries));
 
         // Seek to the earliest live entry. Seeking to the start of the keyspace would make the cursor iterate over deleted entries.
         for (var hasCurrent = cursor.SeekAtOrAfter(KeyLayout.ExpiryKey(State.NextExpiryUnixMs, 0));

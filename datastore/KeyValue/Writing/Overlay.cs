@@ -148,16 +148,16 @@ internal sealed class Overlay : IStateReader
         return false;
     }
 
-    public IForwardCursor OpenCursor() => Merge(_committed.OpenCursor());
+    public IForwardCursor OpenCursor() => Merge(_committed.OpenCursor(), end: null);
 
-    public IForwardCursor OpenCursor(byte[] end) => Merge(_committed.OpenCursor(end));
+    public IForwardCursor OpenCursor(byte[] end) => Merge(_committed.OpenCursor(end), end);
 
-    private IForwardCursor Merge(IForwardCursor below)
+    private IForwardCursor Merge(IForwardCursor below, byte[]? end)
     {
         if (IsEmpty)
             return below;
         Sort();
-        return new OverlayCursor(this, _writes, [.. _runs], below);
+        return new OverlayCursor(this, _writes, [.. _runs], below, end);
     }
 
     private void IndexDeferred(byte keyspace)

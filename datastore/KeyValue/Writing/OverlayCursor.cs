@@ -13,7 +13,8 @@ namespace Raft.KeyValue.Writing;
 /// <param name="writes">The writes of the transaction.</param>
 /// <param name="runs">Indices into <paramref name="writes"/>, sorted by key within each run. No key occurs twice.</param>
 /// <param name="below">The committed state.</param>
-internal sealed class OverlayCursor(Overlay overlay, OrderedBatch writes, int[][] runs, IForwardCursor below) : IForwardCursor
+/// <param name="end">The exclusive end, if any. Without it, the last move of a scan skips all deletes that follow its range.</param>
+internal sealed class OverlayCursor(Overlay overlay, OrderedBatch writes, int[][] runs, IForwardCursor below, byte[]? end) : IForwardCursor
 {
     private const int None = -1;
 
@@ -76,6 +77,8 @@ internal sealed class OverlayCursor(Overlay overlay, OrderedBatch writes, int[][
                 return _hasBelow;
             if (Write.Kind == OrderedWriteKind.Put)
                 return true;
+            if (end is not null && Write.Key.Span.SequenceCompareTo(end) >= 0)
+                return false;
             overlay.Steps++;
             SkipWrite();
         }

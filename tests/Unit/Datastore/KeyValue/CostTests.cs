@@ -39,6 +39,10 @@ public sealed class CostTests
         ["one delete of keys that the same transaction has put"] =
             size => Siblings(size, i => i < size - 1 ? Put($"a{i:d6}") : Delete("a", "b")),
         ["alternating overlapping deletes and puts"] = size => Siblings(size, i => i % 2 == 0 ? Put($"c{i:d6}") : Delete("b", $"b{i:d6}")),
+        ["range deletes in descending order"] =
+            size => Siblings(size, i => i < size / 2 ? Put($"a{i:d6}") : Delete($"a{size - 1 - i:d6}", $"a{size - 1 - i:d6}z")),
+        ["ranges after a delete of later keys"] =
+            size => Siblings(size, i => i < size / 2 ? Put($"b{i:d6}") : i == size / 2 ? Delete("b", "c") : Range("a", "aa")),
         ["comparisons"] = size =>
             new TxnRequest { Compare = { Enumerable.Range(0, size).Select(static i => Version($"a{i:d6}")) }, Success = { Put("a") } },
         ["operations at the greatest depth"] = size => Deep(30, size / 30, 0),
@@ -52,6 +56,23 @@ public sealed class CostTests
     {
         Assert.InRange(StepsToApply(Shapes[shape](2 * Size)) / (double)StepsToApply(Shapes[shape](Size)), 1, FactorMax);
         Assert.InRange((1d + StepsToValidate(Shapes[shape](2 * Size))) / (1 + StepsToValidate(Shapes[shape](Size))), 1, FactorMax);
+    }
+
+    [Fact]
+    public void The_expiry_of_sessions_does_not_visit_the_keys_that_earlier_commands_have_deleted()
+    {
+        const long NowMs = 1_700_000_000_000;
+        var store = new TestStore();
+        store.Txn(Siblings(Size, static i => Put($"a{i:d6}")));
+        Assert.Null(store.Apply(new() { OpenSession = new() { TtlMs = 60_000 }, TimeUnixMs = NowMs }).Error);
+        var transaction = store.Store.Begin();
+        transaction.Apply(Command(new DeleteRangeRequest { Key = Bytes("a"), RangeEnd = Bytes("b") }));
+        transaction.Apply(Command(new TxnRequest { Success = { Range("x", "y") } })); // sorts the writes
+        var before = transaction.Steps;
+
+        transaction.Apply(new() { Put = new() { Key = Bytes("x") }, TimeUnixMs = NowMs + 120_000 });
+
+        Assert.InRange(transaction.Steps - before, 1, Size / 10);
     }
 
     [Fact]
