@@ -12,6 +12,9 @@ internal sealed class KeyComparer : IEqualityComparer<ByteString>, IAlternateEqu
 {
     public static readonly KeyComparer Instance = new();
 
+    public static readonly Comparer<ByteString> Order =
+        Comparer<ByteString>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
+
     public bool Equals(ByteString? left, ByteString? right) =>
         left is null ? right is null : right is not null && left.Span.SequenceEqual(right.Span);
 

@@ -18,16 +18,13 @@ namespace Raft.KeyValue.Requests;
 /// </remarks>
 internal sealed class WriteOverlap(IComparer<ByteString> order)
 {
-    private static readonly Comparer<ByteString> KeyOrder =
-        Comparer<ByteString>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
-
     private readonly Dictionary<ByteString, PutRequest> _puts = new(KeyComparer.Instance);
     private readonly DeletedKeys _deletes = new(order);
 
     /// <param name="order">The key comparer. Tests pass a comparer that counts comparisons.</param>
     public static StoreError? Check(TxnRequest request, IComparer<ByteString>? order = null)
     {
-        order ??= KeyOrder;
+        order ??= KeyComparer.Order;
         return new WriteOverlap(order).TryAdd(request.Success) && new WriteOverlap(order).TryAdd(request.Failure)
             ? null
             : StoreError.DuplicateKey;

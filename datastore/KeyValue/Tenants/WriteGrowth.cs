@@ -14,10 +14,12 @@ internal readonly record struct WriteGrowth(Quota Quota, long Keys, long Bytes, 
     private const int Absent = -1;
 
     /// <summary>Follows the length of each value through the operations, so that a key counts once even if several affect it.</summary>
-    public static IEnumerable<WriteGrowth> Predict(IStateReader reader, QuotaSet quotas, IEnumerable<RequestOp> operations)
+    /// <param name="order">The key comparer. Tests pass a comparer that counts comparisons.</param>
+    public static IEnumerable<WriteGrowth> Predict(
+        IStateReader reader, QuotaSet quotas, IEnumerable<RequestOp> operations, IComparer<ByteString>? order = null)
     {
         var lengths = new Dictionary<ByteString, (int Before, int After)>(KeyComparer.Instance);
-        var putKeys = new List<ByteString>();
+        var putKeys = new SortedSet<ByteString>(order ?? KeyComparer.Order);
         foreach (var operation in operations)
         {
             if (operation.RequestPut is { } put && quotas.Covering(put.Key.Span).Count > 0)
@@ -28,8 +30,12 @@ internal readonly record struct WriteGrowth(Quota Quota, long Keys, long Bytes, 
             }
             else if (operation.RequestDeleteRange is { } delete)
             {
-                foreach (var key in putKeys.Where(key => IsDeleted(key, delete)))
+                foreach (var key in FindDeleted(putKeys, delete))
+                {
                     lengths[key] = (lengths[key].Before, Absent);
+                    putKeys.Remove(key);
+                }
+
                 AddDeleted(reader, delete, lengths);
             }
         }
@@ -66,9 +72,12 @@ internal readonly record struct WriteGrowth(Quota Quota, long Keys, long Bytes, 
         }
     }
 
-    private static bool IsDeleted(ByteString key, DeleteRangeRequest delete) =>
-        key.Span.SequenceCompareTo(delete.Key.Span) >= 0
-        && (delete.RangeEnd is [0] || key.Span.SequenceCompareTo(delete.RangeEnd.Span) < 0);
+    private static List<ByteString> FindDeleted(SortedSet<ByteString> keys, DeleteRangeRequest delete)
+    {
+        if (keys.Max is not { } last || keys.Comparer.Compare(delete.Key, last) > 0)
+            return [];
+        return [.. keys.GetViewBetween(delete.Key, last).TakeWhile(key => new KeyRange(delete.Key, delete.RangeEnd).Contains(key.Span))];
+    }
 
     private static int LengthOf(IStateReader reader, ByteString key) =>
         PairLookup.TryGetCurrent(reader, key.Span, out var pair) ? new StoredPair(pair.Span).ValueLength : Absent;

@@ -70,6 +70,32 @@ public sealed class QuotaTests : IDisposable
     }
 
     [Fact]
+    public void A_delete_is_compared_only_with_the_earlier_puts_near_its_range()
+    {
+        Set(new() { Prefix = Bytes("a/"), Keys = 0 });
+
+        Assert.InRange(CountComparisons(10_000) / CountComparisons(1_000), 1, 20);
+
+        double CountComparisons(int keys)
+        {
+            var puts = Enumerable.Range(0, keys).Select(static i => Put($"a/{i:d5}", 1));
+            var deletes = Enumerable.Range(0, keys / 2).Select(static i => Delete($"a/{2 * i:d5}", $"a/{(2 * i) + 1:d5}"));
+            var comparisons = 0L;
+            var order = Comparer<ByteString>.Create((left, right) =>
+            {
+                comparisons++;
+                return left.Span.SequenceCompareTo(right.Span);
+            });
+            using var view = _store.OpenView();
+
+            var growths = WriteGrowth.Predict(view.Reader, _store.Quotas, Txn([.. puts, .. deletes]).Success, order);
+
+            Assert.Equal(keys / 2, Assert.Single(growths).Keys);
+            return comparisons;
+        }
+    }
+
+    [Fact]
     public void Only_the_selected_branch_counts()
     {
         Set(new() { Prefix = Bytes("a/"), Keys = 0 });
