@@ -26,10 +26,10 @@ internal readonly record struct AuthSize(long StoredBytes, long GrantedBytes)
 
     public static long Of(UserRecord? user) => user is null ? 0 : RecordOverheadBytes + user.CalculateSize();
 
-    public static long Of(RoleRecord? role) =>
-        role is null ? 0 : RecordOverheadBytes + role.CalculateSize() + (PermissionOverheadBytes * role.Permissions.Count);
+    public static long Of(StoredRole? role) =>
+        role is null ? 0 : RecordOverheadBytes + role.Record.Length + (PermissionOverheadBytes * role.Permissions.Length);
 
-    public static AuthSize Of(IEnumerable<UserRecord> users, IEnumerable<RoleRecord> roles)
+    public static AuthSize Of(IEnumerable<UserRecord> users, IEnumerable<StoredRole> roles)
     {
         var roleBytes = roles.ToDictionary(static role => role.Name, Of, StringComparer.Ordinal);
         return users.Aggregate(

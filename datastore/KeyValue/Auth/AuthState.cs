@@ -27,9 +27,10 @@ public sealed class AuthState
     internal AuthState(
         AuthVersion version,
         ImmutableSortedDictionary<string, UserRecord> users,
-        ImmutableSortedDictionary<string, RoleRecord> roles,
+        ImmutableSortedDictionary<string, StoredRole> roles,
+        RoleHolders holders,
         AuthSize size) =>
-        (Version, UserRecords, RoleRecords, Size) = (version, users, roles, size);
+        (Version, UserRecords, RoleRecords, Holders, Size) = (version, users, roles, holders, size);
 
     public bool IsEnabled => Version.IsEnabled;
 
@@ -48,7 +49,9 @@ public sealed class AuthState
 
     internal ImmutableSortedDictionary<string, UserRecord> UserRecords { get; }
 
-    internal ImmutableSortedDictionary<string, RoleRecord> RoleRecords { get; }
+    internal ImmutableSortedDictionary<string, StoredRole> RoleRecords { get; }
+
+    internal RoleHolders Holders { get; }
 
     /// <summary>Returns a user, or null if it does not exist. Do not modify the record.</summary>
     public UserRecord? FindUser(string name) => UserRecords.GetValueOrDefault(name);
@@ -115,7 +118,7 @@ public sealed class AuthState
         FindUser(user) is var record && ReferenceEquals(record, earlier.FindUser(user))
         && (record is null || record.Roles.All(role => ReferenceEquals(FindRole(role), earlier.FindRole(role))));
 
-    internal RoleRecord? FindRole(string name) => RoleRecords.GetValueOrDefault(name);
+    internal StoredRole? FindRole(string name) => RoleRecords.GetValueOrDefault(name);
 
     /// <summary>
     /// Returns the exclusive end of the writable range that contains a key, or null if the range is open-ended. The caller must have passed
@@ -126,14 +129,15 @@ public sealed class AuthState
 
     internal static AuthState Load(IStateReader reader, AuthVersion version)
     {
-        var (users, roles) = (CreateBuilder<UserRecord>(), CreateBuilder<RoleRecord>());
+        var (users, roles) = (CreateBuilder<UserRecord>(), CreateBuilder<StoredRole>());
         if (version != AuthVersion.Initial)
         {
-            Read(reader, KeyLayout.UserPrefix.Span, UserRecord.Parser, static user => user.Name, users);
-            Read(reader, KeyLayout.RolePrefix.Span, RoleRecord.Parser, static role => role.Name, roles);
+            Read(reader, KeyLayout.UserPrefix.Span, UserRecord.Parser, user => users.Add(user.Name, user));
+            Read(reader, KeyLayout.RolePrefix.Span, RoleRecord.Parser, role => roles.Add(role.Name, new(role)));
         }
 
-        return new AuthState(version, users.ToImmutable(), roles.ToImmutable(), AuthSize.Of(users.Values, roles.Values));
+        var size = AuthSize.Of(users.Values, roles.Values);
+        return new AuthState(version, users.ToImmutable(), roles.ToImmutable(), RoleHolders.Of(users.Values), size);
     }
 
     private static StoreError? CheckWhileOff(AuthIdentity? identity) => identity is { NeedsAuthentication: true } ? AuthError.Closed : null;
@@ -141,20 +145,12 @@ public sealed class AuthState
     private static ImmutableSortedDictionary<string, T>.Builder CreateBuilder<T>() =>
         ImmutableSortedDictionary.CreateBuilder<string, T>(StringComparer.Ordinal);
 
-    private static void Read<T>(
-        IStateReader reader,
-        ReadOnlySpan<byte> prefix,
-        MessageParser<T> parser,
-        Func<T, string> name,
-        ImmutableSortedDictionary<string, T>.Builder records)
+    private static void Read<T>(IStateReader reader, ReadOnlySpan<byte> prefix, MessageParser<T> parser, Action<T> add)
         where T : IMessage<T>
     {
         using var cursor = reader.OpenCursor();
         for (var hasCurrent = cursor.SeekAtOrAfter(prefix); hasCurrent && cursor.Key.StartsWith(prefix); hasCurrent = cursor.MoveNext())
-        {
-            var record = parser.ParseFrom(cursor.Value);
-            records.Add(name(record), record);
-        }
+            add(parser.ParseFrom(cursor.Value));
     }
 
     private StoreError? Authorize(AuthIdentity? identity, out UserAccess? access)
@@ -176,9 +172,13 @@ public sealed class AuthState
         // Do not cache unknown user names. Otherwise, clients could exhaust memory by sending arbitrary names.
         if (FindUser(user) is not { } record)
             return null;
-        var (readable, writable) = PermittedRanges.Merge(record.Roles.SelectMany(role => FindRole(role)?.Permissions ?? []));
+        var isRoot = record.Roles.Contains(Root);
+
+        // Each change to users or roles comes from an administrator and empties the cache. An administrator needs no ranges.
+        var permissions = isRoot ? [] : record.Roles.SelectMany(role => PermissionsOf(role) ?? []);
+        var (readable, writable) = PermittedRanges.Merge(permissions);
         var stamp = BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(record.PasswordHash.Span)) | 1;
-        access = new UserAccess(record.Roles.Contains(Root), readable, writable, stamp);
+        access = new UserAccess(isRoot, readable, writable, stamp);
         _access = _access.SetItem(user, access);
         return access;
     }

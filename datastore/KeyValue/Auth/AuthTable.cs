@@ -2,7 +2,6 @@
 
 using System.Collections.Immutable;
 using Google.Protobuf;
-using Google.Protobuf.Collections;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Writing;
 using Raft.Protocol.Etcd;
@@ -79,7 +78,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             return AuthError.RootUserMissing;
         if (!root.Roles.Contains(AuthState.Root))
             return AuthError.RootRoleMissing;
-        State = new AuthState(State.Version with { IsEnabled = true }, State.UserRecords, State.RoleRecords, State.Size);
+        State = new AuthState(State.Version with { IsEnabled = true }, State.UserRecords, State.RoleRecords, State.Holders, State.Size);
         return null;
     }
 
@@ -87,7 +86,8 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
     {
         if (!State.IsEnabled)
             return null;
-        State = new AuthState(State.Version.Next with { IsEnabled = false }, State.UserRecords, State.RoleRecords, State.Size);
+        var version = State.Version.Next with { IsEnabled = false };
+        State = new AuthState(version, State.UserRecords, State.RoleRecords, State.Holders, State.Size);
         AddTokenChange(new TokenChange.AllRevoked());
         return null;
     }
@@ -135,7 +135,8 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             return AuthError.UserNotFound;
         overlay.Delete(KeyLayout.UserKey(name));
         var grantedBytes = user.Roles.Distinct().Sum(role => AuthSize.Of(State.FindRole(role)));
-        Change(new(-AuthSize.Of(user), -grantedBytes), users: State.UserRecords.Remove(name));
+        var holders = user.Roles.Aggregate(State.Holders, (remaining, role) => remaining.Without(role, name));
+        Change(new(-AuthSize.Of(user), -grantedBytes), users: State.UserRecords.Remove(name), holders: holders);
         AddTokenChange(new TokenChange.UserRevoked(name));
         return null;
     }
@@ -172,12 +173,14 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             return AuthError.UserNotFound;
         if (request.Role != AuthState.Root && State.FindRole(request.Role) is null)
             return AuthError.RoleNotFound;
-        if (user.Roles.Contains(request.Role))
+        var index = Array.BinarySearch([.. user.Roles], request.Role, StringComparer.Ordinal);
+        if (index >= 0)
             return null;
-        var changed = WithRoles(user, user.Roles.Append(request.Role).Order(StringComparer.Ordinal));
+        var changed = user.Clone();
+        changed.Roles.Insert(~index, request.Role);
         if (changed.CalculateSize() > UserBytesMax)
             return AuthError.TooManyRoles;
-        return Store(changed, grantedBytes: AuthSize.Of(State.FindRole(request.Role)));
+        return Store(changed, grantedBytes: AuthSize.Of(State.FindRole(request.Role)), State.Holders.With(request.Role, user.Name));
     }
 
     private StoreError? Revoke(AuthUserRevokeRoleRequest request)
@@ -188,8 +191,8 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             return AuthError.UserNotFound;
         if (!user.Roles.Contains(request.Role))
             return AuthError.RoleNotGranted;
-        var changed = WithRoles(user, user.Roles.Where(role => role != request.Role));
-        return Store(changed, grantedBytes: -AuthSize.Of(State.FindRole(request.Role)));
+        var changed = WithoutRole(user, request.Role);
+        return Store(changed, grantedBytes: -AuthSize.Of(State.FindRole(request.Role)), State.Holders.Without(request.Role, user.Name));
     }
 
     private StoreError? AddRole(string name)
@@ -200,7 +203,7 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             return AuthError.NameTooLong;
         if (State.FindRole(name) is not null)
             return AuthError.RoleExists;
-        return Store(new RoleRecord { Name = name });
+        return Store(new StoredRole(new() { Name = name }));
     }
 
     /// <summary>Deletes a role and revokes it from all users.</summary>
@@ -213,14 +216,15 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         overlay.Delete(KeyLayout.RoleKey(name));
         var roleBytes = AuthSize.Of(deleted);
         var (users, growth) = (State.UserRecords, new AuthSize(-roleBytes, GrantedBytes: 0));
-        foreach (var user in GetUsersWithRole(name))
+        foreach (var holder in State.Holders[name])
         {
-            var changed = WithRoles(user, user.Roles.Where(role => role != name));
+            var user = State.UserRecords[holder];
+            var changed = WithoutRole(user, name);
             growth += new AuthSize(AuthSize.Of(changed) - AuthSize.Of(user), -roleBytes);
             users = Put(users, changed);
         }
 
-        Change(growth, users, State.RoleRecords.Remove(name));
+        Change(growth, users, State.RoleRecords.Remove(name), State.Holders.Without(name));
         return null;
     }
 
@@ -235,13 +239,8 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
             return AuthError.InvalidManagement;
         if (State.FindRole(request.Name) is not { } role)
             return AuthError.RoleNotFound;
-        var changed = role.Clone();
-        var index = IndexOf(changed.Permissions, permission.Key, permission.RangeEnd);
-        if (index >= 0)
-            changed.Permissions[index].PermType = permission.PermType;
-        else
-            changed.Permissions.Insert(InsertionIndex(changed.Permissions, permission.Key), permission.Clone());
-        if (changed.CalculateSize() > RoleBytesMax)
+        var changed = role.With(permission);
+        if (changed.Record.Length > RoleBytesMax)
             return AuthError.TooManyPermissions;
         return Store(changed);
     }
@@ -250,11 +249,8 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
     {
         if (State.FindRole(request.Role) is not { } role)
             return AuthError.RoleNotFound;
-        var index = IndexOf(role.Permissions, request.Key, request.RangeEnd);
-        if (index < 0)
+        if (role.Without(request.Key, request.RangeEnd) is not { } changed)
             return AuthError.PermissionNotGranted;
-        var changed = role.Clone();
-        changed.Permissions.RemoveAt(index);
         return Store(changed);
     }
 
@@ -263,31 +259,10 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         && (permission.RangeEnd.IsEmpty || permission.RangeEnd is [0]
             || permission.Key.Span.SequenceCompareTo(permission.RangeEnd.Span) < 0);
 
-    private static int IndexOf(RepeatedField<Permission> permissions, ByteString key, ByteString rangeEnd)
+    private static UserRecord WithoutRole(UserRecord user, string role)
     {
-        for (var i = 0; i < permissions.Count; i++)
-        {
-            if (permissions[i].Key.Equals(key) && permissions[i].RangeEnd.Equals(rangeEnd))
-                return i;
-        }
-
-        return -1;
-    }
-
-    private static int InsertionIndex(RepeatedField<Permission> permissions, ByteString key)
-    {
-        var index = permissions.Count;
-        while (index > 0 && permissions[index - 1].Key.Span.SequenceCompareTo(key.Span) > 0)
-            index--;
-        return index;
-    }
-
-    private static UserRecord WithRoles(UserRecord user, IEnumerable<string> roles)
-    {
-        var names = roles.ToList();
         var changed = user.Clone();
-        changed.Roles.Clear();
-        changed.Roles.AddRange(names);
+        changed.Roles.Remove(role);
         return changed;
     }
 
@@ -308,25 +283,24 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         return users.SetItem(name, user);
     }
 
-    private IEnumerable<UserRecord> GetUsersWithRole(string role) => State.UserRecords.Values.Where(user => user.Roles.Contains(role));
-
     /// <param name="grantedBytes">The size of the role that is granted, or the negative size of the role that is revoked.</param>
-    private StoreError? Store(UserRecord user, long grantedBytes = 0)
+    /// <param name="holders">The users of each role after that change.</param>
+    private StoreError? Store(UserRecord user, long grantedBytes = 0, RoleHolders? holders = null)
     {
         var growth = new AuthSize(AuthSize.Of(user) - AuthSize.Of(State.FindUser(user.Name)), grantedBytes);
         if (State.Size.CheckGrowth(growth) is { } error)
             return error;
-        Change(growth, users: Put(State.UserRecords, user));
+        Change(growth, users: Put(State.UserRecords, user), holders: holders);
         return null;
     }
 
-    private StoreError? Store(RoleRecord role)
+    private StoreError? Store(StoredRole role)
     {
         var addedBytes = AuthSize.Of(role) - AuthSize.Of(State.FindRole(role.Name));
-        var growth = new AuthSize(addedBytes, addedBytes * GetUsersWithRole(role.Name).Count());
+        var growth = new AuthSize(addedBytes, addedBytes * State.Holders[role.Name].Count);
         if (State.Size.CheckGrowth(growth) is { } error)
             return error;
-        overlay.Put(KeyLayout.RoleKey(role.Name), role.ToByteArray());
+        overlay.Put(KeyLayout.RoleKey(role.Name), role.Record);
         Change(growth, roles: State.RoleRecords.SetItem(role.Name, role));
         return null;
     }
@@ -334,8 +308,10 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
     private void Change(
         AuthSize growth,
         ImmutableSortedDictionary<string, UserRecord>? users = null,
-        ImmutableSortedDictionary<string, RoleRecord>? roles = null) =>
-        State = new AuthState(State.Version.Next, users ?? State.UserRecords, roles ?? State.RoleRecords, State.Size + growth);
+        ImmutableSortedDictionary<string, StoredRole>? roles = null,
+        RoleHolders? holders = null) =>
+        State = new AuthState(
+            State.Version.Next, users ?? State.UserRecords, roles ?? State.RoleRecords, holders ?? State.Holders, State.Size + growth);
 
     private void AddTokenChange(TokenChange change) => (_tokenChanges ??= []).Add(change);
 }
