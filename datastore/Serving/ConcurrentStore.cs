@@ -60,6 +60,9 @@ public sealed class ConcurrentStore : IDisposable
         _live = new LiveSize(OpenView);
     }
 
+    /// <summary>Raised once <see cref="Auth"/> includes the cause of the change. The writer waits for the handlers.</summary>
+    public event Action<TokenChange>? TokensChanged;
+
     public StoreSizes Sizes => _store.Sizes;
 
     /// <summary>The current revision. Intended for the writer; readers use the revision of their view.</summary>
@@ -153,6 +156,8 @@ public sealed class ConcurrentStore : IDisposable
 
         Volatile.Write(ref _changes, _changes + transaction.Events.Count);
         Operations.Add(transaction.Operations);
+        for (var i = 0; i < transaction.TokenChanges.Count; i++)
+            TokensChanged?.Invoke(transaction.TokenChanges[i]);
     }
 
     /// <inheritdoc cref="KeyValueStore.BeginMarking"/>
@@ -198,6 +203,7 @@ public sealed class ConcurrentStore : IDisposable
         PublishState();
         _live = new LiveSize(OpenView);
         Tokens.Clear();
+        TokensChanged?.Invoke(new TokenChange.AllRevoked());
     }
 
     /// <summary>Releases the shared view. Open views remain usable.</summary>

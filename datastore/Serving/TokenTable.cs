@@ -12,7 +12,7 @@ namespace Raft.Serving;
 
 /// <summary>
 /// The tokens of authenticated users (etcd: simple tokens). Each member adds a token when it applies the command that grants the token, and
-/// removes the token when the user's password changes. The table is kept in memory only, so clients may have to log in again after a
+/// revokes the token when the user's password changes. The table is kept in memory only, so clients may have to log in again after a
 /// restart. Thread-safe.
 /// </summary>
 /// <remarks>
@@ -29,11 +29,15 @@ public sealed class TokenTable
     private const int StackBytes = 512;
 
     private readonly ConcurrentDictionary<UInt128, Token> _tokens = new();
+
+    /// <summary>The owner that a user's valid tokens share, so that a revocation need not find them. Only the writer uses it.</summary>
+    private readonly Dictionary<string, Owner> _owners = new(StringComparer.Ordinal);
+
     private long _currentAtMs = long.MinValue;
 
     public TimeProvider Time { get; set; } = TimeProvider.System;
 
-    /// <summary>The number of tokens, including expired ones that have not been removed yet.</summary>
+    /// <summary>The number of tokens, including expired and revoked ones that have not been removed yet.</summary>
     public int Count => _tokens.Count;
 
     private long NowMs => (long)Time.GetElapsedTime(0).TotalMilliseconds;
@@ -47,8 +51,8 @@ public sealed class TokenTable
     }
 
     /// <summary>
-    /// Returns the user that a token belongs to, or null if the token is unknown or has expired. A lookup extends the lifetime of the token
-    /// on this member.
+    /// Returns the user that a token belongs to, or null if the token is unknown, revoked or expired. A lookup extends the lifetime of the
+    /// token on this member.
     /// </summary>
     /// <param name="token">The token that the client sent.</param>
     /// <param name="ttl">The idle time after which a token expires.</param>
@@ -57,7 +61,7 @@ public sealed class TokenTable
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         ComputeHash(token, hash);
         var key = KeyOf(hash);
-        if (!_tokens.TryGetValue(key, out var found))
+        if (!_tokens.TryGetValue(key, out var found) || found.Owner.IsRevoked)
             return null;
         if (NowMs - found.LastUseMs > ttl.TotalMilliseconds)
         {
@@ -66,7 +70,7 @@ public sealed class TokenTable
         }
 
         found.LastUseMs = NowMs;
-        return found.User;
+        return found.Owner.User;
     }
 
     /// <summary>Reports that this member has applied all grants so far, so that the following ones are newer.</summary>
@@ -76,8 +80,8 @@ public sealed class TokenTable
     {
         foreach (var (key, token) in _tokens)
         {
-            if (NowMs - token.LastUseMs > ttl.TotalMilliseconds)
-                _tokens.TryRemove(key, out _);
+            if (token.Owner.IsRevoked || NowMs - token.LastUseMs > ttl.TotalMilliseconds)
+                _tokens.TryRemove(KeyValuePair.Create(key, token));
         }
     }
 
@@ -89,7 +93,7 @@ public sealed class TokenTable
                 Add(grant.Token, grant.TimeUnixMs);
                 break;
             case TokenChange.UserRevoked revoked:
-                RemoveUser(revoked.User);
+                Revoke(revoked.User);
                 break;
             case TokenChange.AllRevoked:
                 Clear();
@@ -97,23 +101,27 @@ public sealed class TokenTable
         }
     }
 
-    internal void Clear() => _tokens.Clear();
+    internal void Clear()
+    {
+        _tokens.Clear();
+        _owners.Clear();
+    }
 
     /// <summary>Adds a token. As a precaution, ignores a grant with a truncated hash, because other tokens could match that hash.</summary>
     private void Add(TokenGrant grant, long unixMs)
     {
+        if (grant.TokenHash.Length != SHA256.HashSizeInBytes)
+            return;
+        if (!_owners.TryGetValue(grant.User, out var owner))
+            _owners[grant.User] = owner = new Owner(grant.User);
         var ageMs = Math.Max(0, Time.GetUtcNow().ToUnixTimeMilliseconds() - unixMs);
-        if (grant.TokenHash.Length == SHA256.HashSizeInBytes)
-            _tokens[KeyOf(grant.TokenHash.Span)] = new Token(grant.User, Math.Max(NowMs - ageMs, Volatile.Read(ref _currentAtMs)));
+        _tokens[KeyOf(grant.TokenHash.Span)] = new Token(owner, Math.Max(NowMs - ageMs, Volatile.Read(ref _currentAtMs)));
     }
 
-    private void RemoveUser(string user)
+    private void Revoke(string user)
     {
-        foreach (var (key, token) in _tokens)
-        {
-            if (token.User == user)
-                _tokens.TryRemove(key, out _);
-        }
+        if (_owners.Remove(user, out var owner))
+            owner.Revoke();
     }
 
     private static void ComputeHash(string token, Span<byte> hash)
@@ -126,11 +134,22 @@ public sealed class TokenTable
     /// <summary>Returns the first 128 bits of the hash, which are enough to distinguish tokens.</summary>
     private static UInt128 KeyOf(ReadOnlySpan<byte> hash) => BinaryPrimitives.ReadUInt128BigEndian(hash);
 
-    private sealed class Token(string user, long lastUseMs)
+    private sealed class Owner(string user)
+    {
+        private volatile bool _isRevoked;
+
+        public string User => user;
+
+        public bool IsRevoked => _isRevoked;
+
+        public void Revoke() => _isRevoked = true;
+    }
+
+    private sealed class Token(Owner owner, long lastUseMs)
     {
         private long _lastUseMs = lastUseMs;
 
-        public string User => user;
+        public Owner Owner => owner;
 
         public long LastUseMs
         {

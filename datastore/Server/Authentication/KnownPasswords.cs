@@ -3,6 +3,7 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Google.Protobuf;
+using Raft.KeyValue.Auth;
 using Raft.Protocol.V1;
 using Raft.Serving;
 
@@ -27,7 +28,7 @@ internal sealed class KnownPasswords
     {
         _store = store;
         _usersMax = usersMax;
-        _ = DropOutdatedAsync();
+        store.TokensChanged += DropOutdated;
     }
 
     public int Count
@@ -86,25 +87,25 @@ internal sealed class KnownPasswords
     private bool IsCurrent(string name, Entry entry) =>
         _store.Auth is { IsEnabled: true } auth && auth.FindUser(name)?.PasswordHash == entry.Hash;
 
-    /// <summary>Keeps the digests of former passwords out of the memory. The loop is collected with the store.</summary>
-    private async Task DropOutdatedAsync()
+    /// <summary>Keeps the digests of former passwords out of the memory. Each change that ends a password also revokes tokens.</summary>
+    private void DropOutdated(TokenChange change)
     {
-        while (true)
+        lock (_lock)
         {
-            var change = _store.NextAuthChange;
-            lock (_lock)
+            IEnumerable<string> names = change switch
             {
-                foreach (var (name, entry) in _entries)
+                TokenChange.UserRevoked revoked => [revoked.User],
+                TokenChange.AllRevoked => [.. _entries.Keys],
+                _ => [],
+            };
+            foreach (var name in names)
+            {
+                if (_entries.TryGetValue(name, out var entry) && !IsCurrent(name, entry))
                 {
-                    if (!IsCurrent(name, entry))
-                    {
-                        _entries.Remove(name);
-                        CryptographicOperations.ZeroMemory(entry.Digest);
-                    }
+                    _entries.Remove(name);
+                    CryptographicOperations.ZeroMemory(entry.Digest);
                 }
             }
-
-            await change;
         }
     }
 

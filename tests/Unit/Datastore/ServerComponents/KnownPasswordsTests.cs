@@ -22,7 +22,8 @@ public sealed class KnownPasswordsTests : IDisposable
     private const string User = "user";
     private const string Password = "secret";
 
-    private readonly ConcurrentStore _store = new(new InMemoryOrderedStore());
+    private readonly InMemoryOrderedStore _disk = new();
+    private readonly ConcurrentStore _store;
     private readonly ManualResetEventSlim _mayHash = new(initialState: true);
     private readonly FakeTimeProvider _time = new();
     private readonly KnownPasswords _known;
@@ -31,6 +32,7 @@ public sealed class KnownPasswordsTests : IDisposable
 
     public KnownPasswordsTests()
     {
+        _store = new(_disk);
         _known = new(_store, UsersMax);
         _passwords = new(bcryptCost: 4, Matches, TestLimits.Create(), _time);
         AddUser(AuthState.Root, "root's");
@@ -42,6 +44,7 @@ public sealed class KnownPasswordsTests : IDisposable
     public void Dispose()
     {
         _store.Dispose();
+        _disk.Dispose();
         _mayHash.Dispose();
     }
 
@@ -114,7 +117,35 @@ public sealed class KnownPasswordsTests : IDisposable
 
         Revoke(revocation);
 
-        await Until.TrueAsync("the digest is dropped", () => _known.Count == 0);
+        Assert.Equal(0, _known.Count);
+    }
+
+    /// <summary>The test edits a record behind the store's back, which only a scan of all digests would notice.</summary>
+    [Fact]
+    public async Task A_revocation_visits_only_the_digest_of_its_user()
+    {
+        Assert.Null(await LoginAsync(User, Password));
+        Assert.Null(await LoginAsync(AuthState.Root, "root's"));
+        _store.Auth.FindUser(AuthState.Root)!.PasswordHash = Google.Protobuf.ByteString.Empty;
+
+        Revoke("change");
+
+        Assert.Equal(1, _known.Count);
+    }
+
+    [Fact]
+    public async Task A_snapshot_drops_only_the_digests_of_changed_passwords()
+    {
+        Assert.Null(await LoginAsync(User, Password));
+        Assert.Null(await LoginAsync(AuthState.Root, "root's"));
+        var other = new KeyValueStore(_disk);
+        var transaction = other.Begin();
+        transaction.Apply(new() { AuthUserDelete = new() { Name = User }, Identity = new() { User = AuthState.Root } });
+        other.Commit(transaction);
+
+        _store.Reload();
+
+        Assert.Equal(1, _known.Count);
     }
 
     [Fact]

@@ -105,6 +105,19 @@ public sealed class TokenTableTests : IDisposable
     }
 
     [Fact]
+    public void A_revocation_visits_no_tokens_but_leaves_them_to_the_periodic_removal()
+    {
+        GrantAll();
+
+        Execute(new AuthUserChangePasswordRequest { Name = "alice" });
+        Grant("alice", "new");
+
+        Assert.Equal((3, null, "alice"), (_store.Tokens.Count, FindUser("alice"), FindUser("new")));
+        _store.Tokens.RemoveExpired(TimeSpan.FromMilliseconds(TtlMs));
+        Assert.Equal(2, _store.Tokens.Count);
+    }
+
+    [Fact]
     public void Installing_a_snapshot_revokes_all_tokens()
     {
         GrantAll();
