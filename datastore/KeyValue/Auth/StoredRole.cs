@@ -74,6 +74,7 @@ internal sealed class StoredRole
         return offset;
     }
 
+    /// <summary>A binary search could give a log entry another result, because an import keeps the order of its snapshot.</summary>
     private int IndexOf(ByteString key, ByteString rangeEnd)
     {
         for (var i = 0; i < Permissions.Length; i++)
