@@ -248,7 +248,8 @@ public sealed class StoreView : IDisposable
     public GrantedLease? FindLease(long id) => LeaseTable.Find(Reader, id);
 
     /// <summary>Enumerates the keys attached to a lease, sorted. The view must stay open during the enumeration.</summary>
-    public IEnumerable<byte[]> LeaseKeys(long id) => LeaseTable.Keys(Reader, id);
+    /// <inheritdoc cref="LeaseTable.Keys" path="/param"/>
+    public IEnumerable<byte[]> LeaseKeys(long id, ByteString? after = null) => LeaseTable.Keys(Reader, id, after);
 
     /// <inheritdoc cref="LeaseAccess.CheckRenewal"/>
     public StoreError? CheckRenewal(AuthIdentity renewer, long lease) =>

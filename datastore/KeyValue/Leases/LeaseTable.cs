@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Google.Protobuf;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Reading;
 using Raft.KeyValue.Writing;
@@ -56,9 +57,11 @@ internal static class LeaseTable
         KeyLayout.AttachedKey(id, reader.TryGet(KeyLayout.LeaseKey(id), out var record) ? new StoredLease(record.Span).LowerBound : []);
 
     /// <summary>Enumerates the keys attached to a lease in key order. The data must not change during the enumeration.</summary>
-    public static IEnumerable<byte[]> Keys(IStateReader reader, long id)
+    /// <param name="after">The last key of an earlier enumeration, or null to start with the first key.</param>
+    public static IEnumerable<byte[]> Keys(IStateReader reader, long id, ByteString? after = null)
     {
-        var (prefix, start) = (KeyLayout.AttachedKey(id, []), GetScanStart(reader, id));
+        var prefix = KeyLayout.AttachedKey(id, []);
+        var start = after is null ? GetScanStart(reader, id) : KeyLayout.AttachedKey(id, [.. after.Span, 0]);
         using var cursor = reader.OpenCursor(KeyLayout.AttachedKeysEnd(id));
         for (var hasCurrent = cursor.SeekAtOrAfter(start); hasCurrent && cursor.Key.StartsWith(prefix); hasCurrent = cursor.MoveNext())
             yield return cursor.Key[prefix.Length..].ToArray();

@@ -116,9 +116,7 @@ internal sealed class LeaseService(
             // Read the keys on this member. Sending them from the leader would delay replication if the lease has millions of keys.
             await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
             var identity = await callers.AuthenticateAsync(member, context);
-            response = await reads.RunAsync(
-                context.GetHttpContext(), (member, identity, response),
-                static (read, report) => WithKeys(read.member, read.identity, read.response, report));
+            response = await LeaseKeysRead.RunAsync(reads, context.GetHttpContext(), member.Node.Store, identity, response);
         }
 
         response.Header = member.CompleteHeader(response.Header);
@@ -132,23 +130,6 @@ internal sealed class LeaseService(
         var identity = await callers.AuthenticateAsync(member, context);
         return await reads.RunAsync(
             context.GetHttpContext(), (member, identity), static (read, report) => ReadLeases(read.member, read.identity, report));
-    }
-
-    /// <summary>Returns a lease with its keys and their revision. The lease may have ended since the leader reported its TTL.</summary>
-    private static LeaseTimeToLiveResponse WithKeys(
-        RunningMember member, AuthIdentity? identity, LeaseTimeToLiveResponse lease, ReadProgress report)
-    {
-        using var view = member.Node.Store.OpenView();
-        var response = view.FindLease(lease.ID) is null ? new() { ID = lease.ID, TTL = -1 } : lease.Clone();
-        response.Header = new ResponseHeader { Revision = view.Revision };
-        foreach (var key in view.LeaseKeys(lease.ID).Select(static key => UnsafeByteOperations.UnsafeWrap(key)))
-        {
-            RequireReadable(view.Auth, identity, key);
-            report.OnPart(key.Length);
-            response.Keys.Add(key);
-        }
-
-        return response;
     }
 
     private static LeaseLeasesResponse ReadLeases(RunningMember member, AuthIdentity? identity, ReadProgress report)
@@ -168,7 +149,7 @@ internal sealed class LeaseService(
                     report.OnWork();
                 }
 
-                RequireReadable(view.Auth, identity, UnsafeByteOperations.UnsafeWrap(key));
+                LeaseKeysRead.RequireReadable(view.Auth, identity, UnsafeByteOperations.UnsafeWrap(key));
             }
 
             report.OnPart(sizeof(long));
@@ -177,9 +158,6 @@ internal sealed class LeaseService(
 
         return response;
     }
-
-    private static void RequireReadable(AuthState auth, AuthIdentity? identity, ByteString key) =>
-        RpcErrors.ThrowIfError(auth.CheckRoot(identity) is null ? null : auth.CheckRead(identity, key, ByteString.Empty));
 
     private static async Task<LeaseKeepAliveResponse> RenewAsync(RunningMember member, Renewer renewer, LeaseKeepAliveRequest request)
     {

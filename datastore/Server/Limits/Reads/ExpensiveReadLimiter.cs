@@ -34,6 +34,8 @@ internal sealed class ExpensiveReadLimiter(LimitTable limits, Func<ulong> getCom
     private ulong _commitIndex;
     private long? _committedAt;
 
+    public bool HasFreeSlot => !_slots.HasWaiters && _slots.Limit.Used < _slots.Limit.Capacity;
+
     /// <summary>Runs the read as soon as a slot is free and it is the user's turn.</summary>
     /// <exception cref="OperationCanceledException">The client canceled the call while the read was queued.</exception>
     public async Task<T> RunAsync<T>(Caller? caller, Func<T> read, CancellationToken cancellation)

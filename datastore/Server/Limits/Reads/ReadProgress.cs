@@ -9,7 +9,7 @@ namespace Raft.Server.Limits.Reads;
 
 /// <summary>Tracks the cost of a running read and reserves memory as its response grows.</summary>
 internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, HttpContext context, TimeProvider time, bool isExpensive)
-    : IReadObserver
+    : IReadObserver, IDisposable
 {
     /// <summary>Estimated memory overhead per key-value pair, in bytes.</summary>
     public const int PartOverheadBytes = 128;
@@ -28,6 +28,7 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
     private int _parts;
     private long _bytes;
     private ResponsePermits? _permits;
+    private IDisposable? _kept;
 
     /// <summary>The time of the first progress report of the current attempt. Waiting in a queue does not count.</summary>
     private long? _started;
@@ -41,6 +42,9 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
     /// <summary>Whether the memory is for the index of a list. It is held for as long as the list takes, so it is never short.</summary>
     public bool IsIndex { get; set; }
 
+    /// <summary>Whether the read can continue where it has stopped (see <see cref="Keep"/>).</summary>
+    public bool CanContinue => _kept is not null;
+
     private long NeededBytes => _bytes * (_copies ??= ResponseBudget.GetCopies(context));
 
     private bool IsShort => !IsIndex && _bytes + (_earlierBytes / (_copies ?? 1)) <= budget.ShortBytesMax;
@@ -49,6 +53,14 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
 
     /// <summary>Whether a response of this size can be produced on the thread pool.</summary>
     public static bool IsCheap(int parts, long bytes) => parts < CheapPartsMax && bytes <= CheapBytesMax;
+
+    /// <summary>
+    /// Returns the state of a read that can continue after it has moved to the background. The state is disposed of when the read ends or
+    /// has to restart.
+    /// </summary>
+    /// <param name="begin">Creates the state, unless an earlier attempt has left one.</param>
+    public T Keep<T>(Func<T> begin)
+        where T : class, IDisposable => (T)(_kept ??= begin());
 
     /// <summary>Moves a long read to the background, and ends it there after its time limit.</summary>
     /// <inheritdoc cref="OnPart" path="/exception"/>
@@ -108,6 +120,7 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
     {
         (_bytes, _parts, _started) = (0, 0, null);
         _permits?.Release(ReservedBytes);
+        DiscardKept();
     }
 
     /// <summary>
@@ -120,6 +133,14 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
         var (bytes, memory) = (NeededBytes + (NeededBytes / 2), IsShort ? GetPermits().Short : GetPermits().Large);
         Restart();
         return budget.AwaitTurnAsync(context, memory, bytes);
+    }
+
+    public void Dispose() => DiscardKept();
+
+    private void DiscardKept()
+    {
+        _kept?.Dispose();
+        _kept = null;
     }
 
     private RpcException Refuse(Limit limit, Func<long, Status> describe) =>
@@ -151,5 +172,5 @@ internal sealed class ReadProgress(LimitTable limits, ResponseBudget budget, Htt
 /// <summary>Thrown when a read response does not fit into the <see cref="ResponseBudget"/>.</summary>
 internal sealed class BudgetExceededException : Exception;
 
-/// <summary>Thrown when a read turns out to be expensive and must be restarted in the background.</summary>
+/// <summary>Thrown when a read turns out to be expensive and must move to the background.</summary>
 internal sealed class ExpensiveReadException : Exception;

@@ -7,8 +7,8 @@ using Raft.Server.Limits.Responses;
 namespace Raft.Server.Limits.Reads;
 
 /// <summary>
-/// Runs reads whose cost is not known in advance. A read starts on the calling thread. If it turns out to be expensive, it is restarted in
-/// the background. If its response does not fit into the <see cref="ResponseBudget"/>, it is restarted once memory is available.
+/// Runs reads whose cost is not known in advance. A read starts on the calling thread. If it turns out to be expensive, it continues or
+/// restarts in the background. If its response does not fit into the <see cref="ResponseBudget"/>, it restarts once memory is available.
 /// </summary>
 internal sealed class ReadScheduler(LimitTable limits, ResponseBudget budget, TimeProvider time, Func<ulong>? getCommitIndex = null)
 {
@@ -24,7 +24,7 @@ internal sealed class ReadScheduler(LimitTable limits, ResponseBudget budget, Ti
         HttpContext context, TArgument argument, Func<TArgument, ReadProgress, T> read, bool isExpensive = false)
     {
         context.RequestAborted.ThrowIfCancellationRequested();
-        var progress = new ReadProgress(limits, budget, context, time, isExpensive);
+        using var progress = new ReadProgress(limits, budget, context, time, isExpensive);
         while (true)
         {
             try
@@ -38,7 +38,12 @@ internal sealed class ReadScheduler(LimitTable limits, ResponseBudget budget, Ti
             }
             catch (ExpensiveReadException)
             {
-                progress.Restart();
+                // A read that queues must hold nothing, or a long queue would take the memory of the cheap reads.
+                if (!progress.CanContinue || !_expensive.HasFreeSlot)
+                {
+                    progress.Restart();
+                }
+
                 continue;
             }
             catch (BudgetExceededException)

@@ -48,4 +48,25 @@ public sealed class ReadSchedulerTests
             return duration;
         });
     }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(10_000)]
+    public async Task Disposes_of_what_a_read_has_kept_even_if_the_read_fails(int pairs)
+    {
+        var reads = new ReadScheduler(TestLimits.Create(), new(TestLimits.Create(), TimeProvider.System), TimeProvider.System);
+        using var kept = new MemoryStream();
+
+        await Assert.ThrowsAsync<InvalidDataException>(async () => await reads.RunAsync(new DefaultHttpContext(), pairs, Read));
+
+        Assert.False(kept.CanRead);
+
+        int Read(int count, ReadProgress report)
+        {
+            Assert.True(report.Keep(() => kept).CanRead);
+            for (var i = 0; i < count; i++)
+                report.OnPart(1);
+            throw new InvalidDataException();
+        }
+    }
 }
