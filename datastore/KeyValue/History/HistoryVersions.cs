@@ -12,13 +12,19 @@ namespace Raft.KeyValue.History;
 /// created is therefore either the current version or stored in the next change to the same key.
 /// </summary>
 /// <remarks>
-/// The algorithm processes the changes backwards and remembers the replaced version of each key. For the last put of each key, it reads a
-/// limited number of later changes. Only versions that it does not find in this way need a lookup, which can take up to twice
-/// <see cref="StoredVersion.IndexInterval"/> steps.
+/// The algorithm processes the changes backwards and remembers the replaced version of each key. For the last put of each key, it tries the
+/// two newest versions. It then reads later changes, for about as long as the lookups of the missing versions would take. Only versions
+/// that it does not find in these ways need a lookup, which can take up to twice <see cref="StoredVersion.IndexInterval"/> steps.
 /// </remarks>
 internal sealed class HistoryVersions
 {
+    /// <summary>The number of changes that can be scanned in the time of one step of a lookup.</summary>
+    private const int ChangesPerStep = 4;
+
     private long _foundBytes;
+
+    /// <summary>The number of later changes that are still worth scanning.</summary>
+    private long _scanBudget;
 
     /// <summary>For each key, the version that its next change replaced.</summary>
     private readonly Dictionary<ByteString, ReadOnlyMemory<byte>> _replacedByNext = new(KeyComparer.Instance);
@@ -43,7 +49,7 @@ internal sealed class HistoryVersions
         {
             _replacedByNext.Clear();
             _missing.Clear();
-            _foundBytes = 0;
+            (_foundBytes, _scanBudget) = (0, 0);
         }
     }
 
@@ -63,11 +69,15 @@ internal sealed class HistoryVersions
             {
                 SetVersion(ref change, replaced);
             }
-            else if (PairLookup.TryGetCurrentVersion(reader, change.Key, out var current) && IsCreatedBy(change, current.Span))
+            else if (TryFindRecent(reader, change, out var recent, out var laterPuts))
             {
-                SetVersion(ref change, current);
+                SetVersion(ref change, recent);
             }
-            else if (!missing.TryAdd(change.Key, i))
+            else if (missing.TryAdd(change.Key, i))
+            {
+                _scanBudget += Math.Min(ChangesPerStep * laterPuts, reader.Sizes.ChangesPerLookup);
+            }
+            else
             {
                 // The next change to this key was filtered out because no watcher needs it, so fall back to a lookup.
                 SetVersion(ref change, LookUp(reader, change));
@@ -80,16 +90,43 @@ internal sealed class HistoryVersions
     private void FindForwards(Span<HistoryChange> changes, ChangeScan scan, IStateReader reader)
     {
         var missing = _missing.GetAlternateLookup<ReadOnlySpan<byte>>();
-        for (var read = 0;
-            scan.HasCurrent && read < reader.Sizes.ChangesPerLookup * _missing.Count && _foundBytes < reader.Sizes.FoundBytesMax;
-            scan.MoveNext(), read++)
+        for (; scan.HasCurrent && _scanBudget > 0 && _foundBytes < reader.Sizes.FoundBytesMax; scan.MoveNext(), _scanBudget--)
         {
             var next = new StoredChange(scan.Record);
             if (!missing.Remove(next.Key, out _, out var index))
                 continue;
             ref var change = ref changes[index];
             SetVersion(ref change, IsCreatedBy(change, next.Replaced) ? next.Replaced.ToArray() : LookUp(reader, change));
+            _scanBudget = Math.Min(_scanBudget, reader.Sizes.ChangesPerLookup * _missing.Count);
         }
+    }
+
+    /// <summary>Finds the version of a put that at most one other put has followed, and perhaps a delete.</summary>
+    /// <param name="laterPuts">The number of later puts to the key, or <see cref="int.MaxValue"/> if it is not known.</param>
+    private static bool TryFindRecent(IStateReader reader, HistoryChange put, out ReadOnlyMemory<byte> version, out long laterPuts)
+    {
+        if (PairLookup.TryGetCurrentVersion(reader, put.Key, out version) && StoredVersion.IsTombstone(version.Span))
+            version = PairLookup.GetReplaced(reader, StoredVersion.PositionOf(version.Span));
+        laterPuts = 0;
+        if (IsCreatedBy(put, version.Span))
+            return true;
+
+        laterPuts = CountLaterPuts(put, version.Span) ?? int.MaxValue;
+        if (laterPuts != 1)
+            return false;
+        version = PairLookup.GetReplaced(reader, StoredVersion.PositionOf(version.Span));
+        return IsCreatedBy(put, version.Span);
+    }
+
+    /// <summary>Counts the puts up to a later version. Returns null if a delete between the two has restarted the numbers.</summary>
+    private static long? CountLaterPuts(HistoryChange put, ReadOnlySpan<byte> later)
+    {
+        if (later.IsEmpty)
+            return null;
+        var pair = new StoredPair(StoredVersion.PairOf(later));
+        var replaced = new StoredChange(put.Record.Span).Replaced;
+        var earlierPuts = replaced.IsEmpty ? 0 : new StoredPair(StoredVersion.PairOf(replaced)).Version;
+        return pair.CreateRevision <= put.Position.Main ? pair.Version - earlierPuts - 1 : null;
     }
 
     private static bool IsCreatedBy(HistoryChange change, ReadOnlySpan<byte> version) =>

@@ -231,5 +231,56 @@ public sealed class CatchUpTests
         Assert.InRange(fixture.Disk.ChangesVisited, Changes, 4 * Changes);
     }
 
+    /// <summary>Regression test: each step scanned far ahead for the next changes to its keys, although lookups were short.</summary>
+    [Theory]
+    [InlineData("put put", 1.1)]
+    [InlineData("put delete", 1.1)]
+    [InlineData("put put delete", 1.1)]
+    [InlineData("put put put put", 6.5)]
+    public void Scans_little_further_than_its_changes_if_many_keys_change_rarely(string rounds, double visitsPerChange)
+    {
+        using var fixture = new WatchFixture(new() { CatchUpChangesMax = 20 });
+
+        var changes = Replay(fixture, rounds.Split(' '), keys: 1_000);
+
+        Assert.InRange(fixture.Disk.ChangesVisited, changes, visitsPerChange * changes);
+        Assert.InRange(fixture.Disk.ChangesLookedUp, 0, 1.5 * changes);
+    }
+
+    /// <summary>Regression test: the scan ended just before the last keys of each step, which then needed the longest lookups.</summary>
+    [Fact]
+    public void Scans_for_all_versions_if_the_keys_change_often()
+    {
+        const int Keys = 300;
+        using var fixture = new WatchFixture(new() { CatchUpChangesMax = 200 });
+
+        Replay(fixture, [.. Enumerable.Repeat("put", 30)], Keys);
+
+        Assert.InRange(fixture.Disk.ChangesLookedUp, 0, Keys);
+    }
+
+    /// <summary>Changes each key once in each round, and checks the events that a watcher then receives. Returns their number.</summary>
+    private static int Replay(WatchFixture fixture, string[] rounds, int keys)
+    {
+        foreach (var operation in rounds)
+        {
+            for (var key = 0; key < keys; key++)
+            {
+                if (operation == "put")
+                    fixture.PutMany($"a{key}", 1);
+                else
+                    fixture.Delete($"a{key}");
+            }
+        }
+
+        var client = fixture.Open(new() { Key = Bytes("a"), RangeEnd = Bytes("b"), StartRevision = 2 });
+        fixture.CatchUp(client);
+        Assert.Equal(Revisions(2, rounds.Length * keys), client.Revisions);
+        Assert.All(
+            client.Events.Where(static change => change.Type == Event.Types.EventType.Put),
+            static put => Assert.Equal($"{put.Kv.ModRevision}", put.Kv.Value.ToStringUtf8()));
+        return client.Events.Count;
+    }
+
     private static IEnumerable<long> Revisions(long first, int count) => Enumerable.Range(0, count).Select(at => first + at);
 }
