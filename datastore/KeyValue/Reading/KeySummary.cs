@@ -92,11 +92,19 @@ internal sealed class KeySummary
     /// <param name="end">As in a range request.</param>
     public RangeTotals Measure(IStateReader reader, ByteString first, ByteString end)
     {
-        var (head, tail) = (FindRun(first.Span), end == Zero ? _starts.Length - 1 : FindRun(end.Span));
+        var (head, tail) = FindEnds(first, end);
         return head >= tail
             ? RangeTotals.Scan(reader, new KeyRange(first, end))
             : RangeTotals.Scan(reader, new KeyRange(first, _starts[head + 1])) + Sum(head + 1, tail)
                 + RangeTotals.Scan(reader, new KeyRange(_starts[tail], end));
+    }
+
+    /// <summary>Returns a lower bound for the number of keys in a range of several keys, without reading any of them.</summary>
+    /// <param name="end">As in a range request.</param>
+    public long CountLeastKeys(ByteString first, ByteString end)
+    {
+        var (head, tail) = FindEnds(first, end);
+        return head + 1 < tail ? Sum(head + 1, tail).Keys : 0;
     }
 
     /// <summary>Replaces the contents of a list with the runs.</summary>
@@ -144,6 +152,9 @@ internal sealed class KeySummary
 
     private bool Contains(int run, ReadOnlySpan<byte> key) =>
         key.SequenceCompareTo(_starts[run].Span) >= 0 && (run == _starts.Length - 1 || key.SequenceCompareTo(_starts[run + 1].Span) < 0);
+
+    private (int Head, int Tail) FindEnds(ByteString first, ByteString end) =>
+        (FindRun(first.Span), end == Zero ? _starts.Length - 1 : FindRun(end.Span));
 
     private int FindRun(ReadOnlySpan<byte> key)
     {

@@ -11,7 +11,8 @@ namespace Raft.KeyValue.Reading;
 /// <param name="observer">Learns whenever the cost has grown by <see cref="ReportInterval"/>.</param>
 internal sealed class MeteredReader(IStateReader reader, IReadObserver? observer) : IStateReader
 {
-    private const int ReportInterval = 2_048;
+    public const int ReportInterval = 2_048;
+
     private const int BytesPerRecord = 2_048;
     private const int SkippedEntriesPerRecord = 4;
 
@@ -45,6 +46,9 @@ internal sealed class MeteredReader(IStateReader reader, IReadObserver? observer
         _nextReport = Cost + ReportInterval;
         observer?.OnWork();
     }
+
+    /// <summary>Reports work before it begins. The server then moves the read before it has done anything that it must repeat.</summary>
+    public void AnnounceWork() => observer?.OnWork();
 
     private void Charge(int bytes, long skippedEntries) =>
         Charge(1 + (bytes / BytesPerRecord) + (skippedEntries / SkippedEntriesPerRecord));

@@ -30,6 +30,14 @@ internal sealed class RangeCounter(MeteredReader reader, KeySummary summary, IRa
         return count;
     }
 
+    /// <summary>Announces a scan of a range if it is certain to be long.</summary>
+    /// <param name="limit">The number of keys after which the scan may end.</param>
+    public void AnnounceScan(ByteString first, ByteString end, long limit)
+    {
+        if (limit >= MeteredReader.ReportInterval && summary.CountLeastKeys(first, end) >= MeteredReader.ReportInterval)
+            reader.AnnounceWork();
+    }
+
     /// <summary>Caches the count for the next page of a paginating client.</summary>
     public void Remember(RangeCount next) => pages.Add(next);
 

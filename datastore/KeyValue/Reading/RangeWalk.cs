@@ -32,7 +32,10 @@ internal sealed class RangeWalk : IResponseScan
         var endsAtLimit = request.Limit > 0 && !request.CountOnly && !RangeQuery.NeedsSorting(request);
         _limit = endsAtLimit ? request.Limit : RangeQuery.GetPairsMax(request);
 
-        var range = new KeyRange(from.Key ?? request.Key, request.RangeEnd);
+        var first = from.Key ?? request.Key;
+        var range = new KeyRange(first, request.RangeEnd);
+        if (!range.IsSingleKey)
+            counter?.AnnounceScan(first, request.RangeEnd, _limit);
         _scan = range.IsSingleKey ? new OnePair(PairLookup.TryGetAt(reader, range.First, revision, current, out var pair) ? pair : default)
             : range.IsEmpty ? new OnePair(default)
             : RangeQuery.Scan(reader, range, revision, current);

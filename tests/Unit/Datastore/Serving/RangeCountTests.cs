@@ -2,6 +2,7 @@
 
 using Google.Protobuf;
 using Raft.KeyValue;
+using Raft.KeyValue.Tests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Serving.Tests.Watching;
@@ -38,6 +39,33 @@ public sealed class RangeCountTests : IDisposable
         var transaction = view.Txn(new() { Success = { new RequestOp { RequestRange = new(request) { Key = Key(6) } } } }).Response!;
         Assert.Equal(Many - 9, transaction.Responses[0].ResponseRange.Count);
         Assert.InRange(_ordered.CursorMoves - before, 0, 1_500);
+    }
+
+    /// <summary>Regression test: the server scanned 2,048 keys before it moved such a read to the background, and began again.</summary>
+    [Fact]
+    public void A_long_scan_reports_its_work_before_it_reads_a_key_and_a_short_one_never_does()
+    {
+        const int Many = 10_000;
+        var upgrade = _store.Begin();
+        upgrade.UpgradeFormat(Protocol.ClusterVersion.Latest); // format 4 would scan the tombstones
+        _store.Commit(upgrade);
+        Apply([.. Enumerable.Range(Keys, Many - Keys).Select(Put)]);
+        _store.Summaries.Refine(static () => { });
+        Apply(Delete(6_000, 9_000));
+        var cancel = new TestObserver(onWork: static () => throw new OperationCanceledException());
+        var request = new RangeRequest { Key = Key(100), RangeEnd = Key(3_100), KeysOnly = true };
+        using var view = _store.OpenView();
+        using var list = new RangeList(_store.OpenView, request);
+        var before = _ordered.CursorMoves;
+
+        Assert.Throws<OperationCanceledException>(() => view.Range(request, read: cancel));
+        Assert.Throws<OperationCanceledException>(() => list.Scan(default, static _ => true, read: cancel));
+
+        Assert.Equal(before, _ordered.CursorMoves);
+        Assert.Equal(3_000, view.Range(new(request) { Limit = 500 }, read: cancel).Response!.Count);
+        Assert.Equal(3_000, view.Range(new(request) { CountOnly = true }, read: cancel).Response!.Count);
+        Assert.Equal(1_900, view.Range(new(request) { RangeEnd = Key(2_000) }, read: cancel).Response!.Count);
+        Assert.Equal(1_000, view.Range(new() { Key = Key(6_000), RangeEnd = Key(Many) }, read: cancel).Response!.Count);
     }
 
     [Fact]
