@@ -14,6 +14,8 @@ public sealed class Histogram(IReadOnlyList<double> bounds) : ISeries
 
     public static string Type => "histogram";
 
+    private string[] BoundTexts => field ??= [.. _bounds.Select(static bound => bound.ToString(CultureInfo.InvariantCulture)), "+Inf"];
+
     /// <summary>Returns bounds that start at the given value and double with each bucket.</summary>
     public static double[] Doubling(double first, int count) => [.. Enumerable.Range(0, count).Select(power => first * (1L << power))];
 
@@ -41,16 +43,14 @@ public sealed class Histogram(IReadOnlyList<double> bounds) : ISeries
 
     public void Write(MetricWriter writer, string name, string labels)
     {
-        var prefix = labels.Length == 0 ? "" : labels + ",";
         long count = 0;
         for (var bucket = 0; bucket < _counts.Length; bucket++)
         {
             count += Interlocked.Read(ref _counts[bucket]); // buckets are cumulative
-            var bound = bucket < _bounds.Length ? _bounds[bucket].ToString(CultureInfo.InvariantCulture) : "+Inf";
-            writer.Sample(name + "_bucket", $"{prefix}le=\"{bound}\"", count);
+            writer.Bucket(name, labels, BoundTexts[bucket], count);
         }
 
-        writer.Sample(name + "_sum", labels, Volatile.Read(ref _sum));
-        writer.Sample(name + "_count", labels, count);
+        writer.Sample(name, "_sum", labels, Volatile.Read(ref _sum));
+        writer.Sample(name, "_count", labels, count);
     }
 }

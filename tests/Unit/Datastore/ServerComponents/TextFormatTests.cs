@@ -72,6 +72,40 @@ public sealed class TextFormatTests
         Assert.EndsWith("wait_seconds_sum 80000\nwait_seconds_count 40000\n", Text(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_bucket_has_the_labels_of_its_histogram_in_any_script()
+    {
+        var user = new string('€', 1_000);
+        _metrics.Histograms("wait_seconds", "Waits.", [], "user").With(user).Record(2);
+
+        Assert.EndsWith(
+            $$"""
+            wait_seconds_bucket{user="{{user}}",le="+Inf"} 1
+            wait_seconds_sum{user="{{user}}"} 2
+            wait_seconds_count{user="{{user}}"} 1
+
+            """,
+            Text(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_scrape_allocates_nothing_for_each_series()
+    {
+        const int Series = 1_000;
+        var seconds = _metrics.Histograms("wait_seconds", "Waits.", Histogram.Doubling(0.001, 14), "method");
+        for (var method = 0; method < Series; method++)
+        {
+            seconds.With($"{method}").Record(1);
+        }
+
+        var output = new ArrayBufferWriter<byte>(2 * Text().Length);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        MetricSet.Write(output, _metrics);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10 * Series);
+    }
+
     private string Text()
     {
         var output = new ArrayBufferWriter<byte>();
