@@ -4,7 +4,6 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.KeyValue;
-using Raft.KeyValue.Auth;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
