@@ -214,6 +214,7 @@ internal sealed class EventLoop
 
     private void Process(Output output, IReceivedSnapshot? received)
     {
+        Leases.PublishTerm(Consensus.Term);
         _outbox.Send(output.Messages); // send first, so that the network transfer overlaps with the disk write
         foreach (var load in output.Loads)
             SpareLog.Load(load);

@@ -142,10 +142,10 @@ public sealed class Node
     /// This member is not the leader or does not support the request, or the request was rejected or timed out.
     /// </exception>
     /// <exception cref="CommandRejectedException">The state machine rejected the command.</exception>
-    public Task<ForwardResponse> HandleForwardedAsync(ForwardRequest request) =>
+    public Task<ForwardResponse> HandleForwardedAsync(ForwardRequest request, ReadConfirmation? confirmation = null) =>
         request.AcceptedVersion is not null ? Task.FromResult(new ForwardResponse { AcceptedVersion = _loop.Versions.Accepted })
         : request.LeaseAges is { } ages ? _loop.LeaseHandover.ReceiveAsync(ages)
-        : LeaseRequests.IsLeaseRequest(request) ? _loop.Leases.HandleAsync(request)
+        : LeaseRequests.IsLeaseRequest(request) ? _loop.Leases.HandleAsync(request, confirmation)
         : _loop.Proposals.HandleForwardedAsync(request);
 
     /// <summary>Returns the index that a follower has to apply before it serves a linearizable read.</summary>

@@ -49,7 +49,7 @@ public interface IPeerInbox
     /// <summary>Executes a client request that a follower has forwarded.</summary>
     /// <exception cref="RequestRejectedException">The node rejected the request.</exception>
     /// <exception cref="CommandRejectedException">The state machine rejected the command.</exception>
-    Task<ForwardResponse> ForwardAsync(ForwardRequest request, CancellationToken cancellation);
+    Task<ForwardResponse> ForwardAsync(ForwardRequest request, ReadConfirmation? confirmation, CancellationToken cancellation);
 
     /// <summary>Returns the index that a linearizable read on a follower must wait for.</summary>
     /// <exception cref="RequestRejectedException">This member is not the leader.</exception>

@@ -68,8 +68,8 @@ public sealed class NodeInbox(
 
     public bool IsRemoved(MemberId member) => _node?.IsRemoved(member) ?? false;
 
-    public Task<ForwardResponse> ForwardAsync(ForwardRequest request, CancellationToken cancellation) =>
-        RequireNode().HandleForwardedAsync(request);
+    public Task<ForwardResponse> ForwardAsync(ForwardRequest request, ReadConfirmation? confirmation, CancellationToken cancellation) =>
+        RequireNode().HandleForwardedAsync(request, confirmation);
 
     public Task<LogIndex> ReadIndexAsync(ReadConfirmation? confirmation, CancellationToken cancellation) =>
         RequireNode().ReadIndexAsync(confirmation);

@@ -63,7 +63,7 @@ public class SimulationTests
     /// </summary>
     [Theory]
     [InlineData(1, 0xa9af7e059f1fab29UL)]
-    [InlineData(2, 0x6e2bd21c0758faa6UL)]
+    [InlineData(2, 0x7f0be54bd9115aadUL)]
     [InlineData(4, 0x70a5ebf235c9e15cUL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {

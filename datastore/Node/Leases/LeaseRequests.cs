@@ -14,6 +14,10 @@ namespace Raft.Node.Leases;
 /// Handles lease renewals and TTL queries. The leader responds after a ReadIndex round, so that a deposed leader does not extend leases.
 /// Other members forward the requests to the leader. The leader also checks the permissions, because the others may lag.
 /// </summary>
+/// <remarks>
+/// As for a read, a follower's term can replace the round. It shows that any later leader is elected after the request has arrived, and
+/// such a leader starts each lease with its full TTL.
+/// </remarks>
 /// <param name="forwarder">Sends requests to the leader.</param>
 /// <param name="reads">Confirms leadership.</param>
 /// <param name="expiry">Provides the lease deadlines.</param>
@@ -24,6 +28,9 @@ internal sealed class LeaseRequests(
     private const int AttemptsMax = 5;
 
     private volatile KnownLeader _current = new(MemberId.None, new());
+
+    /// <summary>A copy of this member's term, so that a follower forwards renewals even while its store blocks the event loop.</summary>
+    private ulong _term;
 
     /// <summary>Whether a forwarded request is a lease renewal or a TTL query.</summary>
     public static bool IsLeaseRequest(ForwardRequest request) => request.RequestCase
@@ -36,6 +43,9 @@ internal sealed class LeaseRequests(
         _current = new(leader, new());
         previous.Ended.Cancel();
     }
+
+    /// <summary>Call this before a message of the term leaves. After a vote, an earlier term must no longer confirm its leader.</summary>
+    public void PublishTerm(Term term) => Volatile.Write(ref _term, term.Value);
 
     /// <summary>Sends a request to the leader, which may be this member.</summary>
     public async Task<ForwardResponse> SendAsync(ForwardRequest request)
@@ -53,8 +63,8 @@ internal sealed class LeaseRequests(
                 }
 
                 return leader == options.Consensus.Id
-                    ? await HandleAsync(request).ConfigureAwait(false)
-                    : await forwarder.ForwardAsync(leader, request.Clone(), ended.Token).ConfigureAwait(false);
+                    ? await HandleAsync(request, confirmation: null).ConfigureAwait(false)
+                    : await ForwardAsync(leader, request, ended.Token).ConfigureAwait(false);
             }
             catch (Exception error) when (error is ForwardingException or OperationCanceledException && attempt < AttemptsMax)
             {
@@ -72,10 +82,11 @@ internal sealed class LeaseRequests(
     }
 
     /// <summary>Handles a lease request on the leader.</summary>
-    public async Task<ForwardResponse> HandleAsync(ForwardRequest request)
+    /// <param name="confirmation">The confirmation in a follower's request.</param>
+    public async Task<ForwardResponse> HandleAsync(ForwardRequest request, ReadConfirmation? confirmation)
     {
         if (options.LeaseRules.ConfirmsLeadership)
-            await reads.WaitAsync(isFromPeer: true).ConfigureAwait(false);
+            await reads.WaitAsync(isFromPeer: true, confirmation: confirmation).ConfigureAwait(false);
         RequirePermission(request);
 
         return await inbox.CallAsync<ForwardResponse>(call =>
@@ -90,6 +101,13 @@ internal sealed class LeaseRequests(
             else if (!halt.TryRun(() => call.Complete(new() { LeaseTimeToLive = expiry.GetTimeToLive(request.LeaseTimeToLive) })))
                 call.Reject(NodeError.Damaged, isDefiniteError: true);
         }).ConfigureAwait(false);
+    }
+
+    private Task<ForwardResponse> ForwardAsync(MemberId leader, ForwardRequest request, CancellationToken cancellation)
+    {
+        var forwarded = request.Clone();
+        forwarded.Term = Volatile.Read(ref _term);
+        return forwarder.ForwardAsync(leader, forwarded, cancellation);
     }
 
     /// <exception cref="CommandRejectedException">The caller may not renew the lease.</exception>

@@ -139,7 +139,7 @@ internal sealed record RunSettings
     /// <summary>The time after which a request to another member fails without a response.</summary>
     public int CallTimeoutMilliseconds { get; init; } = 3_000;
 
-    /// <summary>Whether requests for a read index are steered to leaders that have been replaced.</summary>
+    /// <summary>Whether requests for a read index and renewals are steered to leaders that have been replaced.</summary>
     public bool HasStaleLeaders { get; init; }
 
     public StoreSizes StoreSizes { get; init; } = StoreSizes.Default;
@@ -204,8 +204,14 @@ internal sealed record RunSettings
         WithoutFaults() with { Voters = 3, ChangeChance = 0, TransferChance = 1_000, LeaseHolders = 6 };
 
     /// <summary>Returns these settings for the <c>StaleLeaderNemesis</c>. Other faults would disturb its timing.</summary>
-    public RunSettings WithStaleLeaders(SeededRandom random) =>
-        WithoutFaults() with { Voters = random.Pick([3, 3, 5]), ChangeChance = 200, TransferChance = 200, HasStaleLeaders = true };
+    public RunSettings WithStaleLeaders(SeededRandom random) => WithoutFaults() with
+    {
+        Voters = random.Pick([3, 3, 5]),
+        ChangeChance = 200,
+        TransferChance = 200,
+        LeaseHolders = 6,
+        HasStaleLeaders = true,
+    };
 
     public static RunSettings Draw(SeededRandom random)
     {

@@ -63,19 +63,25 @@ internal sealed class RequestHandler(PeerConnection connection, PeerOptions opti
         }
     }
 
+    /// <summary>The sender is the member that the handshake has verified, so a request cannot confirm in the name of another.</summary>
+    private static ReadConfirmation? GetConfirmation(MemberId from, PeerRequest request)
+    {
+        var term = new Term(request.Forward?.Term ?? request.ReadIndex?.Term ?? 0);
+        return term == Term.Zero ? null : new(from, term);
+    }
+
     private async Task ExecuteAsync(MemberId from, PeerRequest request, CancellationToken cancellation)
     {
         var response = new PeerResponse { Id = request.Id };
+        var confirmation = GetConfirmation(from, request);
         try
         {
             switch (request.RequestCase)
             {
                 case PeerRequest.RequestOneofCase.Forward:
-                    response.Forward = await inbox.ForwardAsync(request.Forward, cancellation).ConfigureAwait(false);
+                    response.Forward = await inbox.ForwardAsync(request.Forward, confirmation, cancellation).ConfigureAwait(false);
                     break;
                 case PeerRequest.RequestOneofCase.ReadIndex:
-                    var term = new Term(request.ReadIndex.Term);
-                    ReadConfirmation? confirmation = term == Term.Zero ? null : new(from, term);
                     var index = await inbox.ReadIndexAsync(confirmation, cancellation).ConfigureAwait(false);
                     response.ReadIndex = new() { Index = index.Value };
                     break;

@@ -10,6 +10,7 @@ namespace Raft.Simulation.Faults;
 /// <summary>
 /// Lets requests for a read index reach a leader that has been replaced without knowing it. Some requests were sent before the election,
 /// and others come from a member that has missed it too. Every member reads at these moments, even a learner, which serves no clients.
+/// Sometimes, the members that have elected its successor can still call that leader, for example to renew a lease.
 /// </summary>
 internal sealed class StaleLeaderNemesis(ClusterUnderTest cluster, SeededRandom random)
 {
@@ -17,6 +18,9 @@ internal sealed class StaleLeaderNemesis(ClusterUnderTest cluster, SeededRandom 
     private const int RequestMs = 10;
 
     private const int ReadPeriodMs = 50;
+
+    /// <summary>How long a member that has resumed still hears nothing of the election.</summary>
+    private const int UnawareMs = 1_000;
 
     public void Begin()
     {
@@ -32,6 +36,12 @@ internal sealed class StaleLeaderNemesis(ClusterUnderTest cluster, SeededRandom 
         cluster.Scheduler.Schedule(suspendedMs + random.Between(2_000, 4_000), DelayRequests);
         if (cluster.Leaders.ToList() is not [var leader])
             return;
+
+        if (random.Below(4) == 0)
+        {
+            HideElection(leader, suspendedMs);
+            return;
+        }
 
         var followers = cluster.Members.Where(member => member != leader).ToList();
         if (followers.Count == 0)
@@ -52,9 +62,19 @@ internal sealed class StaleLeaderNemesis(ClusterUnderTest cluster, SeededRandom 
         foreach (var member in members)
         {
             member.Pause(milliseconds);
-            cluster.Network.Isolate(member.Id, milliseconds + 1_000);
+            cluster.Network.Isolate(member.Id, milliseconds + UnawareMs);
             cluster.Scheduler.Schedule(milliseconds, () => Read(member));
         }
+    }
+
+    /// <summary>Calls have their own connections, so they can arrive while Raft's messages are lost.</summary>
+    private void HideElection(SimulatedMember leader, int milliseconds)
+    {
+        Predicate<Packet> loses = packet => packet.Message?.To == leader.Id;
+        leader.Pause(milliseconds);
+        cluster.Trace.Fault(null, $"network: only calls reach member {leader.Id} for {milliseconds + UnawareMs} ms");
+        cluster.Network.Filters.Add(loses);
+        cluster.Scheduler.Schedule(milliseconds + UnawareMs, () => cluster.Network.Filters.Remove(loses));
     }
 
     private void ReadPeriodically()

@@ -36,8 +36,10 @@ internal sealed class MemberPorts(ClusterUnderTest cluster, SimulatedMember memb
     {
         if (request.LeaseAges is not null)
             await cluster.Network.DelayAsync().ConfigureAwait(false);
+        var confirmation = new ReadConfirmation(member.Id, new Term(request.Term));
+        var isRead = request.LeaseKeepAlive is not null;
         return await cluster.Network.CallAsync(
-                member.Id, leader, node => node.HandleForwardedAsync(request), request.CalculateSize(), request.LeaseKeepAlive is not null)
+                member.Id, leader, node => node.HandleForwardedAsync(request, confirmation), request.CalculateSize(), isRead)
             .WaitAsync(cancellation).ConfigureAwait(false);
     }
 

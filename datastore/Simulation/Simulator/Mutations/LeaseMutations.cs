@@ -20,6 +20,7 @@ internal static class LeaseMutations
         new("a lease's time counts from a tick that has begun", new WithRules(new CountsPartialTicks())),
         new("a lease takes over an age that a renewal has outdated", new WithRules(new AdoptsOutdatedAges())),
         new("followers renew leases without the leader", new WithLocalRenewals()),
+        new("a follower's old term confirms a renewal", new WithOldTerms()),
         new(
             "leases expire after half of their time to live",
             new WithOptions(static options => options with { TickMs = 2 * options.TickMs })),
@@ -64,6 +65,40 @@ internal static class LeaseMutations
     private sealed class WithLocalRenewals : Components
     {
         public override IForwarder Forwarder(SimulatedMember member) => new RenewsLocally(member);
+    }
+
+    private sealed class WithOldTerms : Components
+    {
+        public override IForwarder Forwarder(SimulatedMember member) => new KeepsOldTerm(member);
+    }
+
+    /// <summary>Sends each renewal to the leader of an earlier one, and with its term, until that leader refuses.</summary>
+    private sealed class KeepsOldTerm(SimulatedMember member) : IForwarder
+    {
+        private (MemberId Leader, ulong Term)? _earlier;
+
+        public async Task<ForwardResponse> ForwardAsync(MemberId leader, ForwardRequest request, CancellationToken cancellation)
+        {
+            if (request.LeaseKeepAlive is null)
+                return await member.Ports.ForwardAsync(leader, request, cancellation).ConfigureAwait(false);
+
+            var earlier = _earlier ??= (leader, request.Term);
+            request.Term = earlier.Term;
+            try
+            {
+                return await member.Ports.ForwardAsync(earlier.Leader, request, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception error) when (error is ForwardingException { IsDefiniteError: true } or RequestRejectedException)
+            {
+                _earlier = null;
+                throw;
+            }
+        }
+
+        public Task<LogIndex> ReadIndexAsync(MemberId leader, Term term, CancellationToken cancellation) =>
+            member.Ports.ReadIndexAsync(leader, term, cancellation);
+
+        public Task<bool> PingAsync(MemberId leader, bool isLarge) => member.Ports.PingAsync(leader, isLarge);
     }
 
     private sealed class RenewsLocally(SimulatedMember member) : IForwarder

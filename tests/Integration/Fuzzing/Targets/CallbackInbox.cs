@@ -41,7 +41,8 @@ internal sealed class CallbackInbox(ISnapshotReceiver snapshots, Action<Message>
 
     public bool IsRemoved(MemberId member) => member.Value == 9;
 
-    public Task<ForwardResponse> ForwardAsync(ForwardRequest request, CancellationToken cancellation) => throw new NotSupportedException();
+    public Task<ForwardResponse> ForwardAsync(ForwardRequest request, ReadConfirmation? confirmation, CancellationToken cancellation) =>
+        throw new NotSupportedException();
 
     public Task<LogIndex> ReadIndexAsync(ReadConfirmation? confirmation, CancellationToken cancellation) =>
         throw new NotSupportedException();

@@ -30,6 +30,21 @@ public sealed class RequestTests
     }
 
     [Fact]
+    public async Task A_forwarded_renewal_confirms_the_leader_in_the_name_of_its_connection_and_only_with_a_term()
+    {
+        await using var one = await TestPeer.StartAsync(Options(One));
+        await using var two = await TestPeer.StartAsync(Options(Two));
+        one.SetPeers(two);
+        two.Inbox.OnForward = static _ => Task.FromResult(new ForwardResponse());
+
+        await one.Transport.ForwardAsync(Two, new() { LeaseKeepAlive = new(), Term = 5 }, Stop);
+        Assert.Equal(new ReadConfirmation(One, new Term(5)), two.Inbox.LastConfirmation);
+
+        await one.Transport.ForwardAsync(Two, new() { LeaseKeepAlive = new() }, Stop);
+        Assert.Null(two.Inbox.LastConfirmation);
+    }
+
+    [Fact]
     public async Task A_forwarded_request_returns_the_response_or_error_from_the_leader()
     {
         await using var one = await TestPeer.StartAsync(Options(One));

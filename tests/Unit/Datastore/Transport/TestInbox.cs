@@ -56,9 +56,13 @@ internal sealed class TestInbox : IPeerInbox
 
     public bool IsRemoved(MemberId member) => RemovedMembers.ContainsKey(member);
 
-    public Task<ForwardResponse> ForwardAsync(ForwardRequest request, CancellationToken cancellation) => OnForward(request);
-
     public ReadConfirmation? LastConfirmation { get; private set; }
+
+    public Task<ForwardResponse> ForwardAsync(ForwardRequest request, ReadConfirmation? confirmation, CancellationToken cancellation)
+    {
+        LastConfirmation = confirmation;
+        return OnForward(request);
+    }
 
     public Task<LogIndex> ReadIndexAsync(ReadConfirmation? confirmation, CancellationToken cancellation)
     {

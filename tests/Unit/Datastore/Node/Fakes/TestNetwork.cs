@@ -86,7 +86,8 @@ internal sealed class TestNetwork(Func<MemberId, TestMember?> find)
         try
         {
             var copy = ForwardRequest.Parser.ParseFrom(request.ToByteArray());
-            var response = await find(leader)!.Node.HandleForwardedAsync(copy).ConfigureAwait(false);
+            var confirmation = new ReadConfirmation(from, new Term(copy.Term));
+            var response = await find(leader)!.Node.HandleForwardedAsync(copy, confirmation).ConfigureAwait(false);
             return DropsForwardedResponses ? throw new ForwardingException(isDefiniteError: false, "The response was lost.") : response;
         }
         catch (RequestRejectedException rejection) when (rejection.Error == NodeError.NotLeader)
