@@ -2,6 +2,7 @@
 
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using Raft.Benchmarks.Commands;
 using Raft.Benchmarks.Disturbances;
 using Raft.Benchmarks.Loads;
 using Raft.Benchmarks.Parts;
@@ -31,6 +32,9 @@ internal sealed class LoadCommand
     private readonly Option<string> _etcdctl = new("--etcdctl") { Description = "Path of etcdctl." };
     private readonly Option<string> _apiServer = new("--api-server") { Description = "Path of kube-apiserver." };
     private readonly Option<string> _agent = new("--agent") { Description = "Path of the agent." };
+    private readonly Option<string> _etcdutl = new("--etcdutl") { Description = "Path of etcdutl." };
+    private readonly Option<string> _plugin = new("--plugin") { Description = "Path of the kubectl plugin." };
+    private readonly Option<DirectoryInfo> _crds = new("--crds") { Description = "Folder with the custom resource definitions." };
     private readonly Option<string> _commit = new("--commit") { Description = "Commit of the server, for the report." };
     private readonly Option<DirectoryInfo> _publish = new("--publish") { Description = "The repository whose pages get the results." };
     private readonly Option<string> _table = new("--table") { Description = "Path of the table of counts." };
@@ -41,7 +45,8 @@ internal sealed class LoadCommand
         var root = new RootCommand("Compares the performance of this server, etcd, and a server that responds without doing anything.")
         {
             _part, _quick, _rounds, _seconds, _only, _servers, _keys, _target, _noFaults,
-            _data, _raft, _baseline, _etcd, _newerEtcd, _etcdctl, _apiServer, _agent, _commit, _publish, _table, _update,
+            _data, _raft, _baseline, _etcd, _newerEtcd, _etcdctl, _etcdutl, _apiServer, _agent, _plugin, _crds,
+            _commit, _publish, _table, _update,
         };
         root.Validators.Add(result =>
         {
@@ -90,7 +95,7 @@ internal sealed class LoadCommand
         var setup = await MachineDescription.DescribeAsync(part, plan, commit);
         var report = await (part switch
         {
-            Part.Calls => new CallsPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
+            Part.Calls => new CallsPart(plan, GetCommandPrograms(options), Split(options.GetValue(_only)), stop).RunAsync(),
             Part.Large => new LargePart(plan, stop).RunAsync(),
             Part.Pause => new PausePart(plan, stop).RunAsync(),
             Part.Growth => new GrowthPart(plan, Split(options.GetValue(_only)), stop).RunAsync(),
@@ -156,6 +161,14 @@ internal sealed class LoadCommand
             Data = options.GetRequiredValue(_data),
         };
     }
+
+    private CommandPrograms GetCommandPrograms(ParseResult options) => new(
+        GetPath(options, _etcdctl),
+        GetPath(options, _etcdutl),
+        GetPath(options, _agent),
+        GetPath(options, _plugin),
+        GetPath(options, _apiServer),
+        options.GetValue(_crds)?.FullName ?? throw new ArgumentException("--crds must be the path of a folder"));
 
     private ServerKind CreateServer(ParseResult options, string name) => name switch
     {

@@ -4,7 +4,7 @@
 # Runs the same workloads against this server, etcd and a no-op server. Each runs as three local processes that sync their writes.
 # Prints the results. Without options other than --part, also replaces that part's results in the pages that README.md lists.
 #   run.sh                     runs the workloads, which takes about 25 minutes
-#   run.sh --part calls        compares every method through gRPC and JSON, and the common commands, with one client
+#   run.sh --part calls        compares every method through gRPC and JSON, and the common commands, with one client, in about 20 minutes
 #   run.sh --part zones        compares delays with slower syncs and a network between the members, in about 7 minutes
 #   run.sh --part sizing       compares idle members, their restart, and their CPU time per request, in under 6 minutes
 #   run.sh --part large        measures the memory usage and the restart time with 10 million keys
@@ -55,6 +55,14 @@ publish_agent() {
   agent=$folder/Raft.Agent
 }
 
+publish_plugin() {
+  local folder=$repository/artifacts/publish/kubectl-raft archive
+  echo "publishing the plugin ..." >&2
+  archive=$("$repository/operator/deploy/plugin.sh" "$folder")
+  tar -C "$folder" -xzf "$archive"
+  plugin=$folder/kubectl-raft
+}
+
 find_api_server() {
   local plain=$repository/operator/deploy/cluster/plain
   "$plain/install-kubernetes.sh" --binaries >&2
@@ -98,13 +106,18 @@ if [[ $* =~ --part[\ =]compare ]]; then exec "${run[@]}" --data "$data" --raft "
 
 options=()
 if [[ $* =~ ^(--part[\ =][a-z-]+)?$ && $* != *tenants && $* != *limits ]]; then options+=(--publish "$repository"); fi
-if [[ $* =~ --part[\ =](control-plane|endurance|migration) ]]; then options+=(--api-server "$(find_api_server)"); fi
-if [[ $* =~ --part[\ =](endurance|migration) ]]; then
+if [[ $* =~ --part[\ =](calls|control-plane|endurance|migration) ]]; then options+=(--api-server "$(find_api_server)"); fi
+if [[ $* =~ --part[\ =](calls|endurance|migration) ]]; then
   publish_agent
   options+=(--agent "$agent")
+fi
+if [[ $* =~ --part[\ =]calls ]]; then
+  need_tools kubectl
+  publish_plugin
+  options+=(--plugin "$plugin" --crds "$repository/crds")
 fi
 set -- "${@/%control-plane/ControlPlane}"
 if [ -n "${NEWER_ETCD:-}" ]; then options+=(--newer-etcd "$NEWER_ETCD"); fi
 etcd=$("$repository/operator/deploy/etcd.sh")
-exec "${run[@]}" --data "$data" --raft "$server" --etcd "$etcd" --etcdctl "${etcd}ctl" \
+exec "${run[@]}" --data "$data" --raft "$server" --etcd "$etcd" --etcdctl "${etcd}ctl" --etcdutl "${etcd}utl" \
   --commit "$(commit | paste -sd ' ')" "${options[@]}" "$@"

@@ -2,16 +2,18 @@
 
 using Raft.Benchmarks.Calls;
 using Raft.Benchmarks.Calls.Rows;
+using Raft.Benchmarks.Commands;
 using Raft.Benchmarks.Reports;
 using Raft.Benchmarks.Servers;
 
 namespace Raft.Benchmarks.Parts;
 
 /// <summary>Times each method through each interface, and the common commands.</summary>
-/// <param name="only">Selects the rows whose titles start with one of these.</param>
-internal sealed class CallsPart(BenchmarkPlan plan, string[]? only, CancellationToken stop)
+/// <param name="only">Selects the rows whose titles start with one of these. The name <c>commands</c> selects all commands.</param>
+internal sealed class CallsPart(BenchmarkPlan plan, CommandPrograms programs, string[]? only, CancellationToken stop)
 {
-    private const int WorstRows = 10;
+    private const string Commands = "commands";
+    private const int Rounds = 3, WorstRows = 10;
     private const double RowRatioGoal = 1.15, MeanRatioGoal = 0.5;
 
     private readonly RatioTables _tables = new([.. plan.Servers.Select(static kind => kind.Name)]);
@@ -25,8 +27,11 @@ internal sealed class CallsPart(BenchmarkPlan plan, string[]? only, Cancellation
 
         {InputTable}
 
+        A command is timed from the start of its process to its exit, up to five times. A row without a program's name compares
+        `raft-server` with etcd, etcdctl or etcdutl. The plugin calls a real API server, which has recorded objects and no nodes.
+
         The mean is geometric. It omits the rows that etcd lacks, and those in which etcd mostly waits for a timer, which are marked.
-        This server remembers a correct password, so its repeated logins need no hash. These methods have no row:
+        These methods have no row:
 
         {string.Join('\n', CallRows.Omitted.Select(static method => $"- `{method.Key}`:\n  {method.Value}"))}
         """;
@@ -41,13 +46,19 @@ internal sealed class CallsPart(BenchmarkPlan plan, string[]? only, Cancellation
     {
         foreach (var input in Input.All)
         {
-            foreach (var kind in plan.Alternate(3))
+            foreach (var kind in plan.Alternate(Rounds))
                 await new CallRound(kind, input, plan.Data, stop).RunAsync(IsSelected, timing => _tables.Add(kind.Name, timing));
+        }
+
+        foreach (var kind in plan.Alternate(Rounds).Where(_ => IsSelected(Commands)))
+        {
+            var round = new CommandRound(kind, programs, plan.Data, stop);
+            await round.RunAsync((title, milliseconds) => _tables.Add(kind.Name, new(new(Commands, title), milliseconds)));
         }
 
         var rows = _tables.ListWorstFirst().ToList();
         if (rows.Count == 0)
-            throw new ArgumentException("--only selects no row; give the start of a title, such as KV/Range or /metrics");
+            throw new ArgumentException("--only selects no row; give the start of a title, such as KV/Range, /metrics or commands");
         var text = $"{_tables.FormatMeans(RowRatioGoal)}\n\n{_tables.FormatRows(rows.Take(WorstRows))}";
         return new([.. ListTargets(rows[0])], text, HasFailures: false)
         {
