@@ -22,7 +22,7 @@ public class MutationTests
         ["a learner's request confirms the leader"] = 365,
         ["one request confirms the leader of five voters"] = 61,
         ["a new leader responds to a request before its first commit"] = 35,
-        ["late reads join a follower's request"] = 13,
+        ["late reads join a follower's request"] = 78,
         ["a follower's request confirms other reads too"] = 13,
         ["a lost response is treated as a request that was not executed"] = 41,
         ["leases are renewed without confirmation by a quorum"] = 29,

@@ -36,13 +36,18 @@ internal static class CoreMutations
 
         public async Task<LogIndex> ReadIndexAsync(MemberId leader, Term term, CancellationToken cancellation)
         {
-            var joined = _sent is { IsCompleted: false } ? _sent : member.Ports.ReadIndexAsync(leader, term, cancellation);
+            var joined = _sent is { IsCompleted: false } ? Share(_sent) : member.Ports.ReadIndexAsync(leader, term, cancellation);
             var index = await joined.ConfigureAwait(false);
             _sent = member.Ports.ReadIndexAsync(leader, term, cancellation);
             return index;
         }
 
         public Task<bool> PingAsync(MemberId leader, bool isLarge) => member.Ports.PingAsync(leader, isLarge);
+
+        /// <summary>Returns a task for one more awaiter. The second awaiter of a task would leave the simulator's thread.</summary>
+        private static Task<LogIndex> Share(Task<LogIndex> task) => task
+            .ContinueWith(static done => done, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default)
+            .Unwrap();
     }
 
     /// <summary>Changes the hard state that the consensus core passes to the log.</summary>
