@@ -10,12 +10,12 @@ using Raft.Benchmarks.Store;
 namespace Raft.Benchmarks.Calls;
 
 /// <summary>Times all rows of one input on a new cluster, with one client at the leader.</summary>
-internal sealed class CallRound(ServerKind kind, Input input, DirectoryInfo data, CancellationToken stop)
+internal sealed class CallRound(ServerKind kind, CallInput input, DirectoryInfo data, CancellationToken stop)
 {
-    public const string PlainHttp = "HTTP";
     public const int Repetitions = 31, SlowRepetitions = 3;
     public const string OperationsFlag = "--max-txn-ops=10000";
 
+    private const string PlainHttp = "HTTP";
     private const int Pods = 2_000;
 
     private static readonly string[] Pages = ["/metrics", "/health", "/livez", "/readyz", "/version"];
@@ -43,22 +43,22 @@ internal sealed class CallRound(ServerKind kind, Input input, DirectoryInfo data
             record(new(new(PlainHttp, $"{page}, {input.Name}"), milliseconds));
         }
 
-        ICaller[] callers = [new GrpcCaller(fixture.Leader, stop), new JsonCaller(http, stop)];
+        IWireClient[] clients = [new GrpcWireClient(fixture.Leader, stop), new JsonWireClient(http, stop)];
         foreach (var row in CallRows.All.Where(row => row.Inputs.HasFlag(input.Kind) && isSelected(row.GetTitle(input))))
         {
-            foreach (var caller in callers.Where(caller => caller.Has(row.Method)))
+            foreach (var client in clients.Where(client => client.Has(row.Method)))
             {
                 await cluster.WaitUntilAllCaughtUpAsync();
-                if (await TimeAsync(row, caller, fixture) is { } milliseconds)
-                    record(new(new(caller.Name, row.GetTitle(input), row.EtcdWaitsWith.HasFlag(input.Kind)), milliseconds));
+                if (await TimeAsync(row, client, fixture) is { } milliseconds)
+                    record(new(new(client.Name, row.GetTitle(input), row.EtcdWaitsWith.HasFlag(input.Kind)), milliseconds));
             }
         }
     }
 
     /// <summary>Returns null if etcd lacks the method.</summary>
-    private async Task<double?> TimeAsync(CallRow row, ICaller caller, Fixture fixture)
+    private async Task<double?> TimeAsync(CallRow row, IWireClient client, Fixture fixture)
     {
-        var trial = new Trial(row.Method, caller);
+        var trial = new CallTrial(row.Method, client);
         var repetitions = row.SlowWith.HasFlag(input.Kind) ? SlowRepetitions : Repetitions;
         try
         {
@@ -73,7 +73,7 @@ internal sealed class CallRound(ServerKind kind, Input input, DirectoryInfo data
         }
         catch (RpcException error)
         {
-            throw new InvalidOperationException($"{kind.Name} has failed '{row.GetTitle(input)}' through {caller.Name}", error);
+            throw new InvalidOperationException($"{kind.Name} has failed '{row.GetTitle(input)}' through {client.Name}", error);
         }
     }
 }

@@ -38,13 +38,13 @@ internal sealed class CallsPart(BenchmarkPlan plan, CommandPrograms programs, st
 
     private static string InputTable => Markdown.Table(
         ["input", "listed keys", "their mean size (B)", "one value (B)", "keys of a lease or a delete", "leases, users, permissions"],
-        from input in Input.All
+        from input in CallInput.All
         let sizes = new[] { input.Keys, input.ValueBytes, input.SingleBytes, input.Batch, input.Items }
         select (string[])[input.Name, .. sizes.Select(static size => $"{size:N0}")]);
 
     public async Task<PartReport> RunAsync()
     {
-        foreach (var input in Input.All)
+        foreach (var input in CallInput.All)
         {
             foreach (var kind in plan.Alternate(Rounds))
                 await new CallRound(kind, input, plan.Data, stop).RunAsync(IsSelected, timing => _tables.Add(kind.Name, timing));

@@ -37,7 +37,7 @@ internal static class AuthRows
     private static CallRow Row(string method, Func<Fixture, IMessage> create, Inputs slowWith = Inputs.None) =>
         new(Auth.Descriptor, method, (trial, fixture) => trial.TimeAsync(create(fixture))) { SlowWith = slowWith };
 
-    private static CallRow WithNewUser(string method, Func<Trial, Fixture, string, Task> run) =>
+    private static CallRow WithNewUser(string method, Func<CallTrial, Fixture, string, Task> run) =>
         new(Auth.Descriptor, method, async (trial, fixture) =>
         {
             var user = await AddUserAsync(fixture);
@@ -57,7 +57,7 @@ internal static class AuthRows
         return user;
     }
 
-    private static async Task RevokePermissionAsync(Trial trial, Fixture fixture)
+    private static async Task RevokePermissionAsync(CallTrial trial, Fixture fixture)
     {
         var grant = NewGrant(fixture);
         await fixture.Auth.RoleGrantPermissionAsync(grant);
@@ -65,46 +65,46 @@ internal static class AuthRows
         await trial.TimeAsync(revocation);
     }
 
-    private static async Task DeleteRoleAsync(Trial trial, Fixture fixture)
+    private static async Task DeleteRoleAsync(CallTrial trial, Fixture fixture)
     {
         var role = fixture.NewName();
         await fixture.Auth.RoleAddAsync(new() { Name = role });
         await trial.TimeAsync(new AuthRoleDeleteRequest { Role = role });
     }
 
-    private static async Task RevokeRoleAsync(Trial trial, Fixture fixture, string user)
+    private static async Task RevokeRoleAsync(CallTrial trial, Fixture fixture, string user)
     {
         await fixture.Auth.UserGrantRoleAsync(GrantTo(user));
         await trial.TimeAsync(new AuthUserRevokeRoleRequest { Name = user, Role = WideRole });
     }
 
-    private static async Task DeleteUserAsync(Trial trial, Fixture fixture)
+    private static async Task DeleteUserAsync(CallTrial trial, Fixture fixture)
     {
         var user = await AddUserAsync(fixture);
         await trial.TimeAsync(new AuthUserDeleteRequest { Name = user });
     }
 
-    private static async Task EnableAsync(Trial trial, Fixture fixture)
+    private static async Task EnableAsync(CallTrial trial, Fixture fixture)
     {
         await trial.TimeAsync(new AuthEnableRequest());
         await DisableAsync(fixture);
     }
 
-    private static async Task TimeDisableAsync(Trial trial, Fixture fixture)
+    private static async Task TimeDisableAsync(CallTrial trial, Fixture fixture)
     {
         await fixture.Auth.AuthEnableAsync(new());
         trial.Token = await LogInAsync(fixture, Root);
         await trial.TimeAsync(new AuthDisableRequest());
     }
 
-    private static async Task AuthenticateAsync(Trial trial, Fixture fixture)
+    private static async Task AuthenticateAsync(CallTrial trial, Fixture fixture)
     {
         await fixture.Auth.AuthEnableAsync(new());
         await trial.TimeAsync(new AuthenticateRequest { Name = WideUser, Password = Password });
         await DisableAsync(fixture);
     }
 
-    private static async Task GetWithTokenAsync(Trial trial, Fixture fixture)
+    private static async Task GetWithTokenAsync(CallTrial trial, Fixture fixture)
     {
         var key = (await fixture.Kv.RangeAsync(new() { Key = Bytes(Listed), RangeEnd = EndOf(Listed), Limit = 1 })).Kvs[0].Key;
         await fixture.Auth.AuthEnableAsync(new());

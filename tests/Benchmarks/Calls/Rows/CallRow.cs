@@ -7,9 +7,9 @@ namespace Raft.Benchmarks.Calls.Rows;
 /// <summary>One use of a method. It is timed through each interface that has the method.</summary>
 /// <param name="use">Distinguishes the rows of one method.</param>
 /// <param name="run">Prepares a call, lets the trial time it, and removes what would disturb later rows.</param>
-internal sealed class CallRow(ServiceDescriptor service, string method, string use, Func<Trial, Fixture, Task> run)
+internal sealed class CallRow(ServiceDescriptor service, string method, string use, Func<CallTrial, Fixture, Task> run)
 {
-    public CallRow(ServiceDescriptor service, string method, Func<Trial, Fixture, Task> run)
+    public CallRow(ServiceDescriptor service, string method, Func<CallTrial, Fixture, Task> run)
         : this(service, method, "", run)
     {
     }
@@ -25,7 +25,7 @@ internal sealed class CallRow(ServiceDescriptor service, string method, string u
     /// <summary>The inputs with which etcd mostly waits for a timer. Such a row would flatter the mean, which therefore omits it.</summary>
     public Inputs EtcdWaitsWith { get; init; }
 
-    public string GetTitle(Input input) => $"{$"{service.Name}/{method} {use}".TrimEnd()}, {input.Name}";
+    public string GetTitle(CallInput input) => $"{$"{service.Name}/{method} {use}".TrimEnd()}, {input.Name}";
 
-    public Task RunAsync(Trial trial, Fixture fixture) => run(trial, fixture);
+    public Task RunAsync(CallTrial trial, Fixture fixture) => run(trial, fixture);
 }

@@ -42,18 +42,19 @@ internal static class ExtensionRows
             await trial.TimeAsync(create(opened.Session));
         });
 
-    private static async Task SetQuotaAsync(Trial trial, Fixture fixture)
+    private static async Task SetQuotaAsync(CallTrial trial, Fixture fixture)
     {
         var unlimited = new Quota { Prefix = Bytes(Listed) };
         await trial.TimeAsync(new SetQuotaRequest { Quota = new(unlimited) { Keys = fixture.Input.Keys } });
         await new Tenants.TenantsClient(fixture.Leader).SetQuotaAsync(new() { Quota = unlimited });
     }
 
-    private static Task LocateAsync(Trial trial, Fixture fixture) => trial.TimeAsync(new LocateRequest { Revision = fixture.OldRevision });
+    private static Task LocateAsync(CallTrial trial, Fixture fixture) =>
+        trial.TimeAsync(new LocateRequest { Revision = fixture.OldRevision });
 
-    private static async Task FollowAsync(Trial trial, Fixture fixture)
+    private static async Task FollowAsync(CallTrial trial, Fixture fixture)
     {
         var position = await new Archive.ArchiveClient(fixture.Leader).PositionAsync(new());
-        await trial.TimeAsync(new FollowRequest { StartIndex = position.CommitIndex }, Trial.FirstResponse);
+        await trial.TimeAsync(new FollowRequest { StartIndex = position.CommitIndex }, CallTrial.FirstResponse);
     }
 }

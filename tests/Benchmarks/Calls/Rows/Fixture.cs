@@ -10,7 +10,7 @@ namespace Raft.Benchmarks.Calls.Rows;
 /// <summary>The data on which the rows work, and the clients with which they prepare their calls.</summary>
 /// <param name="text">Values are parts of this text.</param>
 [SuppressMessage("Security", "CA5394", Justification = "Each server must get the same data.")]
-internal sealed class Fixture(Input input, ReadOnlyMemory<byte> text, CallInvoker leader, CallInvoker follower)
+internal sealed class Fixture(CallInput input, ReadOnlyMemory<byte> text, CallInvoker leader, CallInvoker follower)
 {
     public const string Listed = "/listed/", Leased = "/leased/";
     public const string Root = "root", Password = "a password of the benchmark";
@@ -30,7 +30,7 @@ internal sealed class Fixture(Input input, ReadOnlyMemory<byte> text, CallInvoke
     /// <summary>The value of the last change under <see cref="Listed"/>.</summary>
     public static ByteString LastValue { get; } = Bytes("the value of the last change");
 
-    public Input Input => input;
+    public CallInput Input => input;
 
     public CallInvoker Leader => leader;
 

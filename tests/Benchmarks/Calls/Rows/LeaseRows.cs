@@ -17,19 +17,19 @@ internal static class LeaseRows
         new(Lease.Descriptor, "LeaseRevoke", RevokeAsync) { Inputs = Inputs.All, SlowWith = Inputs.Many | Inputs.Large },
     ];
 
-    private static Task ListAsync(Trial trial, Fixture fixture) =>
+    private static Task ListAsync(CallTrial trial, Fixture fixture) =>
         trial.TimeAsync<LeaseLeasesResponse>(new LeaseLeasesRequest(), fixture.Input.Items, static response => response.Leases.Count);
 
-    private static Task ListKeysAsync(Trial trial, Fixture fixture) => trial.TimeAsync<LeaseTimeToLiveResponse>(
+    private static Task ListKeysAsync(CallTrial trial, Fixture fixture) => trial.TimeAsync<LeaseTimeToLiveResponse>(
         new LeaseTimeToLiveRequest { ID = LeaseWithKeys, Keys = true }, fixture.Input.Batch, static response => response.Keys.Count);
 
-    private static Task RenewAsync(Trial trial, Fixture fixture) =>
+    private static Task RenewAsync(CallTrial trial, Fixture fixture) =>
         trial.TimeAsync<LeaseKeepAliveResponse>(new LeaseKeepAliveRequest { ID = LeaseWithKeys }, Ttl, static response => response.TTL);
 
-    private static Task GrantAsync(Trial trial, Fixture fixture) =>
+    private static Task GrantAsync(CallTrial trial, Fixture fixture) =>
         trial.TimeAsync(new LeaseGrantRequest { ID = fixture.NewNumber(), TTL = Ttl });
 
-    private static async Task RevokeAsync(Trial trial, Fixture fixture)
+    private static async Task RevokeAsync(CallTrial trial, Fixture fixture)
     {
         var lease = await fixture.GrantLeaseAsync();
         await fixture.CreateKeysAsync(fixture.NewPrefix(), fixture.Input.Batch, lease);

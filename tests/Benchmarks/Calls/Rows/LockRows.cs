@@ -26,13 +26,13 @@ internal static class LockRows
     private static CampaignRequest NewCampaign(Fixture fixture) =>
         new() { Name = Bytes(fixture.NewName()), Lease = LeaseOfLocks, Value = fixture.NewSingleValue() };
 
-    private static async Task UnlockAsync(Trial trial, Fixture fixture)
+    private static async Task UnlockAsync(CallTrial trial, Fixture fixture)
     {
         var held = await new Lock.LockClient(fixture.Leader).LockAsync(NewLock(fixture));
         await trial.TimeAsync(new UnlockRequest { Key = held.Key });
     }
 
-    private static CallRow AsLeader(string method, Func<Trial, LeaderKey, Task> run) =>
+    private static CallRow AsLeader(string method, Func<CallTrial, LeaderKey, Task> run) =>
         new(Election.Descriptor, method, async (trial, fixture) =>
         {
             var won = await new Election.ElectionClient(fixture.Leader).CampaignAsync(NewCampaign(fixture));

@@ -20,7 +20,7 @@ internal static class MaintenanceRows
         new(Maintenance.Descriptor, "Alarm", static (trial, _) => trial.TimeAsync(new AlarmRequest())),
         new(Cluster.Descriptor, "MemberList", static (trial, _) => trial.TimeAsync(new MemberListRequest { Linearizable = true })),
         new(Health.Descriptor, "Check", static (trial, _) => trial.TimeAsync(new HealthCheckRequest())),
-        new(Health.Descriptor, "Watch", static (trial, _) => trial.TimeAsync(new HealthCheckRequest(), Trial.FirstResponse)),
+        new(Health.Descriptor, "Watch", static (trial, _) => trial.TimeAsync(new HealthCheckRequest(), CallTrial.FirstResponse)),
         OnWholeStore("Hash", new HashRequest()),
         OnWholeStore("HashKV", new HashKVRequest()),
         OnWholeStore("Snapshot", new SnapshotRequest()),
@@ -61,7 +61,7 @@ internal static class MaintenanceRows
         }
     }
 
-    private static async Task AddAsync(Trial trial, Fixture fixture)
+    private static async Task AddAsync(CallTrial trial, Fixture fixture)
     {
         var cluster = new Cluster.ClusterClient(fixture.Leader);
         var probe = await AddLearnerAsync(cluster);
@@ -72,7 +72,7 @@ internal static class MaintenanceRows
         await cluster.MemberRemoveAsync(new() { ID = members.Single(static member => member.IsLearner).ID });
     }
 
-    private static async Task UpdateAsync(Trial trial, Fixture fixture)
+    private static async Task UpdateAsync(CallTrial trial, Fixture fixture)
     {
         var cluster = new Cluster.ClusterClient(fixture.Leader);
         var learner = await AddLearnerAsync(cluster);
@@ -80,13 +80,13 @@ internal static class MaintenanceRows
         await cluster.MemberRemoveAsync(new() { ID = learner });
     }
 
-    private static async Task RemoveAsync(Trial trial, Fixture fixture)
+    private static async Task RemoveAsync(CallTrial trial, Fixture fixture)
     {
         var learner = await AddLearnerAsync(new(fixture.Leader));
         await trial.TimeAsync(new MemberRemoveRequest { ID = learner });
     }
 
-    private static async Task MoveLeaderAsync(Trial trial, Fixture fixture)
+    private static async Task MoveLeaderAsync(CallTrial trial, Fixture fixture)
     {
         var follower = new Maintenance.MaintenanceClient(fixture.Follower);
         var before = await follower.StatusAsync(new());
@@ -94,7 +94,7 @@ internal static class MaintenanceRows
         await follower.MoveLeaderAsync(new() { TargetID = before.Leader });
     }
 
-    private static async Task CompactAsync(Trial trial, Fixture fixture)
+    private static async Task CompactAsync(CallTrial trial, Fixture fixture)
     {
         var put = await fixture.Kv.PutAsync(fixture.NewPut(fixture.NewPrefix()));
         await trial.TimeAsync(new CompactionRequest { Revision = put.Header.Revision });

@@ -26,13 +26,13 @@ internal static class ReadRows
         }),
         new(KV.Descriptor, "RangeStream", StreamAsync) { Inputs = Inputs.All, SlowWith = NotSmall },
         new(KV.Descriptor, "Txn", "that compares a prefix", ComparePrefixAsync) { Inputs = Inputs.All, SlowWith = NotSmall },
-        new(Watch.Descriptor, "Watch", "until it is created", static (trial, _) => trial.TimeAsync(WatchOf(Listed), Trial.FirstResponse)),
+        new(Watch.Descriptor, "Watch", "until it is created", CreateWatchAsync),
         new(Watch.Descriptor, "Watch", "from a put to its event", AwaitEventAsync) { Inputs = Inputs.All },
         Replay("of the history", hasPreviousValues: false),
         Replay("of the history with previous values", hasPreviousValues: true),
     ];
 
-    private static Task GetAsync(Trial trial, bool isSerializable) => trial.TimeAsync<RangeResponse>(
+    private static Task GetAsync(CallTrial trial, bool isSerializable) => trial.TimeAsync<RangeResponse>(
         new RangeRequest { Key = SingleKey, Serializable = isSerializable }, 1, static response => response.Kvs.Count);
 
     private static CallRow List(string use, Func<Fixture, RangeRequest> create) =>
@@ -43,12 +43,12 @@ internal static class ReadRows
         })
         { Inputs = Inputs.All, SlowWith = NotSmall };
 
-    private static Task StreamAsync(Trial trial, Fixture fixture) => trial.TimeAsync<RangeStreamResponse>(
+    private static Task StreamAsync(CallTrial trial, Fixture fixture) => trial.TimeAsync<RangeStreamResponse>(
         new RangeRequest { Key = Bytes(Listed), RangeEnd = EndOf(Listed) },
         fixture.Input.Keys,
         static part => part.RangeResponse.Kvs.Count);
 
-    private static Task ComparePrefixAsync(Trial trial, Fixture fixture)
+    private static Task ComparePrefixAsync(CallTrial trial, Fixture fixture)
     {
         var allHaveChanged = new Compare
         {
@@ -64,7 +64,9 @@ internal static class ReadRows
 
     private static WatchRequest WatchOf(string prefix) => new() { CreateRequest = new() { Key = Bytes(prefix), RangeEnd = EndOf(prefix) } };
 
-    private static Task AwaitEventAsync(Trial trial, Fixture fixture)
+    private static Task CreateWatchAsync(CallTrial trial, Fixture fixture) => trial.TimeAsync(WatchOf(Listed), CallTrial.FirstResponse);
+
+    private static Task AwaitEventAsync(CallTrial trial, Fixture fixture)
     {
         var prefix = fixture.NewPrefix();
         var put = new PutRequest { Key = Bytes($"{prefix}watched"), Value = fixture.NewSingleValue() };

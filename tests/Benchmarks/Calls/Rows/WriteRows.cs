@@ -23,24 +23,24 @@ internal static class WriteRows
 
     private static PutRequest Overwrite(Fixture fixture) => new() { Key = SingleKey, Value = fixture.NewSingleValue() };
 
-    private static Task SwapAsync(Trial trial, Fixture fixture) => trial.TimeAsync<PutResponse>(
+    private static Task SwapAsync(CallTrial trial, Fixture fixture) => trial.TimeAsync<PutResponse>(
         new PutRequest(Overwrite(fixture)) { PrevKv = true }, fixture.Input.SingleBytes, static response => response.PrevKv.Value.Length);
 
-    private static Task CompareAndPutAsync(Trial trial, Fixture fixture)
+    private static Task CompareAndPutAsync(CallTrial trial, Fixture fixture)
     {
         var exists = new Compare { Key = SingleKey, Result = Compare.Types.CompareResult.Greater, Version = 0 };
         var request = new TxnRequest { Compare = { exists }, Success = { new RequestOp { RequestPut = Overwrite(fixture) } } };
         return trial.TimeAsync<TxnResponse>(request, 1, static response => response.Responses.Count);
     }
 
-    private static Task PutManyAsync(Trial trial, Fixture fixture)
+    private static Task PutManyAsync(CallTrial trial, Fixture fixture)
     {
         var count = Math.Min(fixture.Input.Batch, KeysPerTransaction);
         var puts = Enumerable.Range(0, count).Select(_ => new RequestOp { RequestPut = fixture.NewPut($"/put/{fixture.NewName()}") });
         return trial.TimeAsync<TxnResponse>(new TxnRequest { Success = { puts } }, count, static response => response.Responses.Count);
     }
 
-    private static async Task DeletePrefixesAsync(Trial trial, Fixture fixture)
+    private static async Task DeletePrefixesAsync(CallTrial trial, Fixture fixture)
     {
         var keys = await fixture.CreateKeysAsync(fixture.NewPrefix(), fixture.Input.Batch);
         var deletes = keys.Select(static key => new RequestOp { RequestDeleteRange = DeleteOf(key[..(key.LastIndexOf('/') + 1)]) });
@@ -50,14 +50,14 @@ internal static class WriteRows
             static response => response.Responses.Sum(static one => one.ResponseDeleteRange.Deleted));
     }
 
-    private static async Task DeleteKeyAsync(Trial trial, Fixture fixture)
+    private static async Task DeleteKeyAsync(CallTrial trial, Fixture fixture)
     {
         var key = Bytes(fixture.NewPrefix());
         await fixture.Kv.PutAsync(new() { Key = key, Value = fixture.NewSingleValue() });
         await trial.TimeAsync<DeleteRangeResponse>(new DeleteRangeRequest { Key = key }, 1, static response => response.Deleted);
     }
 
-    private static async Task DeletePrefixAsync(Trial trial, Fixture fixture)
+    private static async Task DeletePrefixAsync(CallTrial trial, Fixture fixture)
     {
         var prefix = fixture.NewPrefix();
         var keys = await fixture.CreateKeysAsync(prefix, fixture.Input.Batch);

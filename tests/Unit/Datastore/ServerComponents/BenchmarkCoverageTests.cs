@@ -18,5 +18,5 @@ public sealed class BenchmarkCoverageTests
     }
 
     [Fact]
-    public void Each_row_has_a_title_of_its_own() => Assert.Distinct(CallRows.All.Select(row => row.GetTitle(Input.All[0])));
+    public void Each_row_has_a_title_of_its_own() => Assert.Distinct(CallRows.All.Select(row => row.GetTitle(CallInput.All[0])));
 }

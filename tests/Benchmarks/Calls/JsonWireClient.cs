@@ -12,10 +12,8 @@ using Raft.Server.Gateway;
 namespace Raft.Benchmarks.Calls;
 
 /// <summary>Calls the JSON gateway over HTTP/1.1. Each response is one line.</summary>
-internal sealed class JsonCaller(HttpClient http, CancellationToken stop) : ICaller
+internal sealed class JsonWireClient(HttpClient http, CancellationToken stop) : IWireClient
 {
-    public const string Interface = "JSON";
-
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
 
     private static readonly Dictionary<MethodDescriptor, Uri> Paths = GatewayRoutes.All
@@ -24,7 +22,7 @@ internal sealed class JsonCaller(HttpClient http, CancellationToken stop) : ICal
 
     private readonly byte[] _buffer = new byte[1 << 20];
 
-    public string Name => Interface;
+    public string Name => "JSON";
 
     public bool Has(MethodDescriptor method) => Paths.ContainsKey(method);
 

@@ -8,13 +8,11 @@ using Raft.Benchmarks.Calls.Rows;
 namespace Raft.Benchmarks.Calls;
 
 /// <summary>Treats each call as a stream of responses, which is the same on the wire.</summary>
-internal sealed class GrpcCaller(CallInvoker invoker, CancellationToken stop) : ICaller
+internal sealed class GrpcWireClient(CallInvoker invoker, CancellationToken stop) : IWireClient
 {
-    public const string Interface = "gRPC";
-
     private static readonly Marshaller<byte[]> Unchanged = Marshallers.Create(static bytes => bytes, static bytes => bytes);
 
-    public string Name => Interface;
+    public string Name => "gRPC";
 
     public bool Has(MethodDescriptor method) => true;
 

@@ -28,11 +28,11 @@ internal enum Inputs
 /// <param name="Batch">The number of keys of a lease, and of those that one call deletes.</param>
 /// <param name="Items">The number of leases, of users, of roles, and of the permissions of one role.</param>
 [SuppressMessage("Security", "CA5394", Justification = "The sizes must be the same in each run.")]
-internal sealed record Input(Inputs Kind, int Keys, int ValueBytes, int SingleBytes, int Batch, int Items)
+internal sealed record CallInput(Inputs Kind, int Keys, int ValueBytes, int SingleBytes, int Batch, int Items)
 {
     private const int Seed = 125;
 
-    public static IReadOnlyList<Input> All { get; } = Draw(new Random(Seed));
+    public static IReadOnlyList<CallInput> All { get; } = Draw(new Random(Seed));
 
     public string Name => Kind switch
     {
@@ -42,7 +42,7 @@ internal sealed record Input(Inputs Kind, int Keys, int ValueBytes, int SingleBy
     };
 
     /// <summary>Avoids round sizes, to which a buffer or a threshold could have been tuned.</summary>
-    private static Input[] Draw(Random random)
+    private static CallInput[] Draw(Random random)
     {
         return
         [

@@ -7,7 +7,7 @@ using Google.Protobuf.Reflection;
 namespace Raft.Benchmarks.Calls.Rows;
 
 /// <summary>Times the calls of one row through one interface. The first call warms up, and only its responses are decoded.</summary>
-internal sealed class Trial(MethodDescriptor method, ICaller caller)
+internal sealed class CallTrial(MethodDescriptor method, IWireClient client)
 {
     private readonly List<double> _milliseconds = [];
 
@@ -31,17 +31,17 @@ internal sealed class Trial(MethodDescriptor method, ICaller caller)
 
         var actual = responses.Cast<TResponse>().Sum(count);
         if (actual != expected)
-            throw new InvalidOperationException($"{method.FullName} through {caller.Name}: expected {expected} items, got {actual}");
+            throw new InvalidOperationException($"{method.FullName} through {client.Name}: expected {expected} items, got {actual}");
     }
 
     private async Task<List<IMessage>> CallAsync(IMessage request, ByteString? until, Func<Task>? cause)
     {
-        var encoded = caller.Encode(request);
-        var end = until is null ? null : caller.EncodeField(until);
+        var encoded = client.Encode(request);
+        var end = until is null ? null : client.EncodeField(until);
         var responses = new List<byte[]>();
         var caused = Task.CompletedTask;
         var watch = Stopwatch.StartNew();
-        await foreach (var response in caller.CallAsync(method, encoded, Token))
+        await foreach (var response in client.CallAsync(method, encoded, Token))
         {
             responses.Add(response);
             if (IsEnd(response))
@@ -60,8 +60,8 @@ internal sealed class Trial(MethodDescriptor method, ICaller caller)
         _milliseconds.Add(watch.Elapsed.TotalMilliseconds);
         await caused;
         if (responses.Count == 0 || (end is not null && watch.IsRunning))
-            throw new InvalidOperationException($"{method.FullName} through {caller.Name} has ended without the expected response");
-        return _milliseconds.Count == 1 ? responses.ConvertAll(response => caller.Decode(method, response)) : [];
+            throw new InvalidOperationException($"{method.FullName} through {client.Name} has ended without the expected response");
+        return _milliseconds.Count == 1 ? responses.ConvertAll(response => client.Decode(method, response)) : [];
 
         bool IsEnd(byte[] response) => end is not null && response.AsSpan().IndexOf(end) >= 0;
     }

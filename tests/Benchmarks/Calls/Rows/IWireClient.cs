@@ -6,7 +6,7 @@ using Google.Protobuf.Reflection;
 namespace Raft.Benchmarks.Calls.Rows;
 
 /// <summary>An interface of the server. Encoding and decoding are separate steps, so that they do not count as the server's time.</summary>
-internal interface ICaller
+internal interface IWireClient
 {
     string Name { get; }
 
