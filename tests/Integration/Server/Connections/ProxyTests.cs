@@ -14,17 +14,13 @@ public sealed class ProxyTests
 {
     [Theory]
     [Trait("Needs", "programs")]
-    [InlineData("haproxy", "-db -f")]
-    [InlineData("nginx", "-e stderr -c")]
-    public async Task The_configuration_in_the_guide_serves_through_the_failure_of_the_leader(string proxy, string flags)
+    [InlineData("haproxy")]
+    [InlineData("nginx")]
+    public async Task The_configuration_in_the_guide_serves_through_the_failure_of_the_leader(string proxy)
     {
         await using var cluster = await LocalCluster.StartAsync(3);
-        var (address, file) = ($"127.0.0.1:{FreePort.Take()}", Path.Combine(cluster.Folder, "proxy.conf"));
-        var guide = await File.ReadAllTextAsync(Repository.Find("docs/how-to/use-a-load-balancer.md"));
-        var text = ProxyGuide.Configure(guide, proxy, address, cluster.Members);
-        var addition = proxy == "nginx" ? $"daemon off; master_process off; pid {file}.pid;" : "option log-health-checks\n";
-        await File.WriteAllTextAsync(file, text + addition);
-        await using var process = ChildProcess.Start($"/usr/sbin/{proxy}", [.. flags.Split(' '), file]);
+        var address = $"127.0.0.1:{FreePort.Take()}";
+        await using var process = await StartProxyAsync(proxy, address, cluster);
         await Until.TrueAsync("the proxy serves", async () => (await Etcdctl.TryAsync(address, "put", "k", "before")).ExitCode == 0);
         if (proxy == "haproxy")
         {
@@ -42,6 +38,28 @@ public sealed class ProxyTests
             var (kv, key) = (new KV.KVClient(channel), ByteString.CopyFromUtf8("k"));
             Assert.Equal(previous, (await kv.RangeAsync(new() { Key = key })).Kvs[0].Value.ToStringUtf8());
             await kv.PutAsync(new() { Key = key, Value = ByteString.CopyFromUtf8($"{round}") });
+        }
+    }
+
+    [Fact]
+    [Trait("Needs", "programs")]
+    public async Task The_configuration_of_nginx_refuses_no_client_in_a_rolling_restart()
+    {
+        await using var cluster = await LocalCluster.StartAsync(3);
+        var address = $"127.0.0.1:{FreePort.Take()}";
+        await using var process = await StartProxyAsync("nginx", address, cluster);
+        await Until.TrueAsync("the proxy serves", async () => (await Etcdctl.TryAsync(address, "put", "k", "v")).ExitCode == 0);
+        using var http = new HttpClient { DefaultRequestHeaders = { ConnectionClose = true } };
+
+        foreach (var member in cluster.Members)
+        {
+            await member.Process!.TerminateAsync();
+
+            // Each request has its own connection, so that the proxy tries all members.
+            foreach (var _ in cluster.Members)
+                Assert.Equal(HttpStatusCode.OK, (await http.GetAsync($"http://{address}/version")).StatusCode);
+            cluster.Restart(member);
+            await cluster.WaitUntilReadyAsync(member);
         }
     }
 
@@ -75,5 +93,15 @@ public sealed class ProxyTests
         var compressed = await http.GetStreamAsync($"{member.MetricsUrl}/metrics");
         using var metrics = new StreamReader(new GZipStream(compressed, CompressionMode.Decompress));
         Assert.Contains("etcd_server_has_leader 1", await metrics.ReadToEndAsync(), StringComparison.Ordinal);
+    }
+
+    private static async Task<ChildProcess> StartProxyAsync(string proxy, string address, LocalCluster cluster)
+    {
+        var file = Path.Combine(cluster.Folder, "proxy.conf");
+        var guide = await File.ReadAllTextAsync(Repository.Find("docs/how-to/use-a-load-balancer.md"));
+        var text = ProxyGuide.Configure(guide, proxy, address, cluster.Members);
+        var addition = proxy == "nginx" ? $"daemon off; master_process off; pid {file}.pid;" : "option log-health-checks\n";
+        await File.WriteAllTextAsync(file, text + addition);
+        return ChildProcess.Start($"/usr/sbin/{proxy}", proxy == "nginx" ? ["-e", "stderr", "-c", file] : ["-db", "-f", file]);
     }
 }
