@@ -79,7 +79,7 @@ internal sealed class EventLoop
         Consensus = new ConsensusModule(options.Consensus, recovery.State);
 
         _intake = new RequestIntake(options, Inbox, Membership);
-        Transfers = new LeadershipTransfers(options, Consensus, _clock, Inbox, _intake, successor => LeaseHandover!.SendAsync(successor));
+        Transfers = new LeadershipTransfers(options, Consensus, _clock, Inbox, successor => LeaseHandover!.SendAsync(successor));
         Space = new SpaceGate(options, Consensus, Store);
         Proposals = new Proposals(
             options, Consensus, ports, Inbox, _intake, Membership.Directory, _proposalQueue, Space, Transfers.TransferBeforeRemoval,
@@ -332,7 +332,11 @@ internal sealed class EventLoop
     public Task WaitForStatusAsync() => Inbox.CallAsync<bool>(_awaitingStatus.Enqueue);
 
     /// <inheritdoc cref="Node.DrainAsync"/>
-    public Task DrainAsync() => Inbox.CallAsync<bool>(call => _drain = (call, _clock.Now + _drainTicks));
+    public Task DrainAsync() => Inbox.CallAsync<bool>(call =>
+    {
+        _intake.Close(NodeError.Stopped);
+        _drain = (call, _clock.Now + _drainTicks);
+    });
 
     /// <inheritdoc cref="Node.RejectRequests"/>
     public void RejectRequests()

@@ -249,12 +249,14 @@ public sealed class Node
     public Task TransferLeadershipAsync(MemberId target) => _loop.Transfers.TransferAsync(target);
 
     /// <summary>
-    /// Prepares for a graceful shutdown: transfers leadership if this member is the leader, and then rejects new requests. Completes within
-    /// four election timeouts, even if no other member can become the leader.
+    /// Prepares for a graceful shutdown: transfers leadership if this member is the leader. Completes within four election timeouts, even
+    /// if no other member can become the leader.
     /// </summary>
-    public Task PrepareShutdownAsync() => _loop.Transfers.PrepareShutdownAsync();
+    public Task ResignAsync() => _loop.Transfers.ResignAsync();
 
-    /// <summary>Completes when no requests are pending, or after three election timeouts. Call it once, to shut down.</summary>
+    /// <summary>
+    /// Rejects new requests. Completes when no requests are pending, or after three election timeouts. Call it once, to shut down.
+    /// </summary>
     /// <exception cref="RequestRejectedException">The node has stopped.</exception>
     public Task DrainAsync() => _loop.DrainAsync();
 

@@ -9,37 +9,64 @@ using Raft.Transport;
 
 namespace Raft.Server;
 
-/// <summary>The steps between the signal to stop and the end of the web server. Clients move away before any call is refused.</summary>
+/// <summary>
+/// The steps between the signal to stop and the end of the web server. The member serves every call that has arrived, because libraries
+/// repeat only some refused calls: gRPC's C core those above a GOAWAY's ID, and Go those of up to 256 KiB.
+/// </summary>
 internal sealed class GracefulStop(
-    MemberHost host, ConnectionLimiter ports, ClientRedirection clients, StopSignals signals, PeerEndpoint peers,
+    MemberHost host, ConnectionLimiter ports, ClientConnections clients, StopSignals signals, StopProgress progress, PeerEndpoint peers,
     SilentConnections silent, ServerOptions options, TimeProvider time)
 {
+    /// <summary>The time after the shutdown timeout in which clients can still receive the errors of their calls.</summary>
+    private static readonly TimeSpan ErrorDeliveryTime = TimeSpan.FromSeconds(2);
+
     public async Task RunAsync(IHost server)
     {
-        if (host.Failure is null && host.Running is { } member)
+        var member = host.Failure is null ? host.Running : null;
+        if (member is { Start.HasCaughtUp: true, Node.Status.Consensus.Configuration.Voters.Count: > 1 })
         {
             // The readiness checks now fail, but a Service or a load balancer sends new clients until it has noticed that.
-            if (member.Start.HasCaughtUp && member.Node.Status.Consensus.Configuration.Voters.Count > 1)
-                await Task.Delay(options.ShutdownDelay, time);
-
-            // The ports close first, so that no client returns to this member.
-            await ports.CloseClientPortsAsync();
-            var leaving = clients.RedirectAllAsync(CancellationToken.None);
-
-            // Grpc.Net.Client keeps sending calls to a member for as long as a stream holds a connection open.
-            signals.Announce();
-            await leaving;
-            await member.PrepareShutdownAsync(options.ShutdownTimeout / 2);
+            progress.Step = "waiting for the shutdown delay";
+            await Task.Delay(options.ShutdownDelay, time);
         }
 
-        signals.Announce();
-        signals.Close();
+        using var timeout = new CancellationTokenSource(options.ShutdownTimeout, time);
+        using var end = new CancellationTokenSource(options.ShutdownTimeout + ErrorDeliveryTime, time);
+        if (member is not null)
+            await ServeLastCallsAsync(member, timeout.Token);
+
+        progress.Step = "ending the remaining calls";
+        await signals.CloseAsync();
         peers.Close();
         silent.ResetAll();
 
-        // Kestrel notices at its next heartbeat that a silent client has no calls left, and its own stop ends that heartbeat.
-        using var timeout = new CancellationTokenSource(options.ShutdownTimeout, time);
-        await clients.CloseAllAsync(timeout.Token);
-        await server.StopAsync(timeout.Token);
+        progress.Step = "closing the connections";
+        clients.AbortAll();
+        await server.StopAsync(end.Token);
+    }
+
+    private async Task ServeLastCallsAsync(RunningMember member, CancellationToken timeout)
+    {
+        // The ports close first, so that no client returns to this member.
+        progress.Step = "closing the client ports";
+        await ports.CloseClientPortsAsync();
+
+        progress.Step = "announcing the stop";
+        var notice = clients.RedirectAllAsync(CancellationToken.None);
+        var lastCalls = clients.WaitForLastCallsAsync(timeout);
+
+        // Grpc.Net.Client keeps sending calls to a member for as long as a stream holds a connection open.
+        await signals.AnnounceAsync();
+        await notice;
+
+        // This does not wait for long calls, because a supervisor may kill the process before they end.
+        progress.Step = "transferring the leadership";
+        await member.ResignAsync(options.ShutdownTimeout / 2);
+
+        progress.Step = "serving the last calls";
+        await lastCalls;
+
+        progress.Step = "waiting for the requests of the other members";
+        await member.DrainAsync(timeout);
     }
 }

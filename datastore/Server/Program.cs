@@ -98,7 +98,9 @@ static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessE
     var host = exit.Host = app.Services.GetRequiredService<MemberHost>();
     host.Failed = error => exit.Begin(error, hasStarted: true);
     var stop = app.Services.GetRequiredService<GracefulStop>();
+    var progress = app.Services.GetRequiredService<StopProgress>();
     var stopping = app.Lifetime.ApplicationStopping;
+    stopping.Register(() => exit.WatchStop(progress));
     try
     {
         ListenCheck.Ensure(options);
@@ -109,6 +111,7 @@ static async Task ServeAsync(WebApplication app, ServerOptions options, ProcessE
         await Task.Delay(Timeout.Infinite, stopping)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         await stop.RunAsync(app);
+        progress.Step = "disposing of the services";
 
         // The application stops if one of these fails, but does not throw.
         var services = app.Services.GetServices<IHostedService>().OfType<BackgroundService>();

@@ -107,6 +107,7 @@ internal static class ServerApplication
         services.AddSingleton<AuthService>();
         services.AddSingleton<MemberHost>();
         services.AddSingleton<StopSignals>();
+        services.AddSingleton<StopProgress>();
         services.AddSingleton<GracefulStop>();
         services.AddSingleton<CallerAccounts>();
         services.AddSingleton(new LimitTable(options));
@@ -147,8 +148,8 @@ internal static class ServerApplication
         services.AddSingleton<SilentConnectionRelief>();
         services.AddHostedService(static provider => provider.GetRequiredService<SilentConnectionRelief>());
         services.AddSingleton<HandshakeTurns>();
-        services.AddSingleton<ClientRedirection>();
-        services.AddHostedService(static provider => provider.GetRequiredService<ClientRedirection>());
+        services.AddSingleton<ClientConnections>();
+        services.AddHostedService<ClientRedirection>();
         services.AddSingleton<ErrorConverter>();
         services.AddSingleton<AuditLog>();
         services.AddSingleton<CallAudit>();
@@ -179,7 +180,7 @@ internal static class ServerApplication
         services.AddSingleton<RevisionsService>();
         services.AddSingleton<GrpcHealthService>();
         services.AddSingleton<BootstrapService>();
-        services.Configure<HostOptions>(host => host.ShutdownTimeout = options.ShutdownTimeout);
+        services.Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan); // GracefulStop has the timeout
         services.AddPeerEndpoint();
         services.AddGrpc(grpc =>
         {

@@ -2,7 +2,6 @@
 
 using Raft.Consensus;
 using Raft.Node.Inputs;
-using Raft.Node.Requests;
 
 namespace Raft.Node.Leadership;
 
@@ -12,7 +11,7 @@ namespace Raft.Node.Leadership;
 /// </summary>
 /// <param name="handOver">Passes this member's unreplicated state to its successor, once that is the leader.</param>
 internal sealed class LeadershipTransfers(
-    NodeOptions options, ConsensusModule consensus, TickClock clock, Inbox inbox, RequestIntake intake, Func<MemberId, Task> handOver)
+    NodeOptions options, ConsensusModule consensus, TickClock clock, Inbox inbox, Func<MemberId, Task> handOver)
 {
     /// <summary>Maximum number of transfer targets that a leader tries before it shuts down.</summary>
     private const int TargetsMax = 2;
@@ -44,15 +43,8 @@ internal sealed class LeadershipTransfers(
             _waiting.Add((transfer, commit));
     });
 
-    /// <summary>
-    /// Transfers leadership if this member is the leader, and then rejects new requests. Until then, requests are accepted and forwarded to
-    /// the next leader.
-    /// </summary>
-    public Task PrepareShutdownAsync() => inbox.CallAsync<bool>(call => TryTransferLeadership([], () =>
-    {
-        intake.Close(NodeError.Stopped);
-        call.Complete(true);
-    }));
+    /// <summary>Transfers leadership if this member is the leader. Requests are accepted, and forwarded to the next leader.</summary>
+    public Task ResignAsync() => inbox.CallAsync<bool>(call => TryTransferLeadership([], () => call.Complete(true)));
 
     /// <summary>Starts a transfer, so that the next leader removes this member. Tries only once per term.</summary>
     /// <remarks>

@@ -18,14 +18,19 @@ internal sealed class ArchiveCall : IDisposable
     private readonly StoreJob _job;
     private readonly CancellationTokenSource _stalled;
     private readonly CancellationTokenSource _expired;
+    private readonly CancellationTokenSource _interrupted;
     private readonly CancellationTokenSource _ended;
 
-    public ArchiveCall(RunningMember member, TimeProvider time, CancellationToken canceled, CancellationToken stopping)
+    /// <param name="stopping">Ends the call between two messages, so that its client gets a status.</param>
+    /// <param name="stopped">Ends it even within a message, which resets the stream.</param>
+    public ArchiveCall(
+        RunningMember member, TimeProvider time, CancellationToken canceled, CancellationToken stopping, CancellationToken stopped)
     {
         Member = member;
         _stalled = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
         _expired = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
-        _ended = CancellationTokenSource.CreateLinkedTokenSource(canceled, stopping, _stalled.Token, _expired.Token);
+        _interrupted = CancellationTokenSource.CreateLinkedTokenSource(canceled, stopped, _stalled.Token, _expired.Token);
+        _ended = CancellationTokenSource.CreateLinkedTokenSource(_interrupted.Token, stopping);
         _job = member.Pace.BeginBackup(Ended);
     }
 
@@ -40,7 +45,7 @@ internal sealed class ArchiveCall : IDisposable
     public async Task SendAsync<T>(IServerStreamWriter<T> responses, T response)
     {
         _stalled.CancelAfter(StallTimeout);
-        await responses.WriteAsync(response, Ended);
+        await responses.WriteAsync(response, _interrupted.Token);
         _stalled.CancelAfter(Timeout.InfiniteTimeSpan);
         Ended.ThrowIfCancellationRequested();
     }
@@ -53,6 +58,7 @@ internal sealed class ArchiveCall : IDisposable
     public void Dispose()
     {
         _ended.Dispose();
+        _interrupted.Dispose();
         _expired.Dispose();
         _stalled.Dispose();
     }

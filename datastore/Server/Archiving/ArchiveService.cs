@@ -108,8 +108,8 @@ internal sealed class ArchiveService(
     /// <summary>Serves a call if it gets one of the slots.</summary>
     private async Task RunAsync(Slots? slots, ServerCallContext context, Func<ArchiveCall, Task> serveAsync)
     {
-        var stopping = host.Stopping;
-        using var call = new ArchiveCall(host.Require(), time, context.CancellationToken, stopping);
+        var stopping = host.GetStop(Call.Of(context).Policy);
+        using var call = new ArchiveCall(host.Require(), time, context.CancellationToken, stopping, host.Stopped);
         var caller = Call.Of(context).Caller;
         using var slot = slots is null ? null : await slots.TakeAsync(caller);
         try

@@ -93,6 +93,7 @@ internal static class ConnectionSetup
             return next(connection);
         var input = new UnsentResetFilter(connection.Transport, TimeProvider.System);
         connection.Transport = input;
+        ReuseNotice.Remove(connection);
         return host is null ? next(connection) : ServeClientAsync(connection, next, input, host);
     });
 

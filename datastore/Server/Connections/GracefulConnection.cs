@@ -64,8 +64,11 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
         _sending = SendAsync();
     }
 
-    /// <summary>The bytes that the socket has accepted so far. Thread-safe.</summary>
-    public long SentBytes => Volatile.Read(ref _sentBytes);
+    /// <summary>Linux knows what has crossed a slow link. Without it, the bytes that the socket has accepted count. Thread-safe.</summary>
+    public Traffic Traffic =>
+        OperatingSystem.IsLinux() && _socket.AddressFamily != AddressFamily.Unix && TcpState.TryRead(_socket) is { } state
+            ? state.Traffic
+            : new(Received: 0, Volatile.Read(ref _sentBytes));
 
     public override IDuplexPipe Transport { get; set; }
 
@@ -154,15 +157,51 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
     private async Task CloseAsync()
     {
         await _output.Writer.CompleteAsync();
+
+        // A client that was asked to leave is owed its last responses, even over a slow link.
+        var lifetime = Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>();
+        var isRedirected = lifetime.ConnectionClosedRequested.IsCancellationRequested;
+        if (isRedirected)
+        {
+            await WaitDuringTrafficAsync(_sending);
+        }
+
         Abort();
         await _sending;
         _ended.SetResult();
 
-        using var timeout = new CancellationTokenSource(CloseTimeout);
+        using var timeout = new CancellationTokenSource();
+        var discarding = DiscardInputAsync(timeout.Token);
+        if (isRedirected)
+        {
+            await WaitDuringTrafficAsync(discarding);
+        }
+
+        timeout.CancelAfter(isRedirected ? TimeSpan.Zero : CloseTimeout);
+        await discarding;
+    }
+
+    /// <summary>Waits until a task completes, or the connection has carried no data for the <see cref="CloseTimeout"/>.</summary>
+    private async Task WaitDuringTrafficAsync(Task task)
+    {
+        while (!task.IsCompleted)
+        {
+            var before = Traffic;
+            await task.WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!Traffic.HasAdvancedSince(before))
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>Reads until the client closes its side.</summary>
+    private async Task DiscardInputAsync(CancellationToken timeout)
+    {
         var buffer = ArrayPool<byte>.Shared.Rent(4096);
         try
         {
-            while (await _socket.ReceiveAsync(buffer, timeout.Token) > 0)
+            while (await _socket.ReceiveAsync(buffer, timeout) > 0)
             {
                 // Discard data that the client sent before it noticed the shutdown.
             }

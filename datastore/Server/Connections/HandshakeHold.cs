@@ -25,12 +25,15 @@ internal static class HandshakeHold
 
         var closing = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(host.Stopping, closing);
+        var client = connection.Features.GetRequiredFeature<ClientConnection>();
+        client.IsHeld = true;
         var reading = WaitForRequestAsync(input, ended.Token);
         await Task.WhenAny(reading, start.WaitForChangeAsync(StartPhase.CatchingUp, ended.Token));
         await ended.CancelAsync();
         if (!await reading || closing.IsCancellationRequested)
             return false;
 
+        client.IsHeld = false;
         input.Rewind();
         return true;
     }

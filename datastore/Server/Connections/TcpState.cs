@@ -14,6 +14,9 @@ internal readonly record struct TcpState(int Probes, uint Unacknowledged, TimeSp
 {
     private const int TcpInfo = 11;
 
+    /// <summary>The bytes that have arrived, and those that the other kernel has acknowledged.</summary>
+    public Traffic Traffic { get; init; }
+
     /// <summary>
     /// Whether the other kernel owes a response. Segments in flight do not suffice: a receiver that has run out of memory drops them, and
     /// responds to each retransmission without accepting it.
@@ -23,7 +26,7 @@ internal readonly record struct TcpState(int Probes, uint Unacknowledged, TimeSp
     /// <summary>Returns null if the connection is closing.</summary>
     public static TcpState? TryRead(Socket socket)
     {
-        Span<byte> info = stackalloc byte[60];
+        Span<byte> info = stackalloc byte[136];
         try
         {
             socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info);
@@ -34,6 +37,10 @@ internal readonly record struct TcpState(int Probes, uint Unacknowledged, TimeSp
         }
 
         var words = MemoryMarshal.Cast<byte, uint>(info);
-        return new(info[3], words[6], TimeSpan.FromMilliseconds(words[11]), TimeSpan.FromMilliseconds(words[14]));
+        var counts = MemoryMarshal.Cast<byte, long>(info);
+        return new(info[3], words[6], TimeSpan.FromMilliseconds(words[11]), TimeSpan.FromMilliseconds(words[14]))
+        {
+            Traffic = new(Received: counts[16], Sent: counts[15]),
+        };
     }
 }

@@ -71,7 +71,7 @@ internal sealed class ElectionService(CoordinationCalls calls, ResponseBudget re
             {
                 call.RequireReadable(queue.First);
                 var (http, bytes) = (context.GetHttpContext(), leader.Value.Length);
-                var sending = responseStream.WriteAsync(new LeaderResponse { Header = header, Kv = leader }, call.Ended);
+                var sending = responseStream.WriteAsync(new LeaderResponse { Header = header, Kv = leader }, context.CancellationToken);
                 await responses.AwaitEventAsync(sending, http, bytes);
                 ResponseBudget.ReleaseReads(http);
             }

@@ -35,7 +35,7 @@ internal sealed class StartGate(MemberHost host, ServerOptions options, TimeProv
         if (context.RequiresLeader() && member.Health.LacksLeader)
             throw RpcErrors.Create(NodeError.NoLeader);
 
-        var stopping = host.Stopping;
+        var stopping = host.GetStop(call.Policy);
         using var timeout = new CancellationTokenSource(MemberConfiguration.GetRequestTimeout(options), time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping);
         try

@@ -3,7 +3,6 @@
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
-using Raft.Node;
 using Raft.Server.Calls;
 using Raft.Server.Metrics;
 using Raft.Server.Rpc;
@@ -11,21 +10,21 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Dispatch;
 
 /// <summary>
-/// Tells a gRPC library that a stopping member has not served a call. The library then repeats it on another member, even a write, which it
-/// would not do after the error "server stopped".
+/// Tells a gRPC library that a stopping member could not serve a call, for example by the shutdown timeout. Some libraries then repeat it
+/// on another member, even a write, which they would not do after the status UNAVAILABLE.
 /// </summary>
 internal static class StopRefusal
 {
     /// <summary>The HTTP/2 error code REFUSED_STREAM (RFC 9113, section 8.7).</summary>
     private const int RefusedStream = 7;
 
-    /// <summary>Replaces the error of an ended call, if the stop has caused it and the call has had no effect.</summary>
+    /// <summary>Replaces the error of an ended call, if the member was unavailable and the call has had no effect.</summary>
     public static void OfferRepetition(Call call, HttpContext context)
     {
         // gRPC's C core can hang when it repeats a stream.
         var isUnary = context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.Type == MethodType.Unary;
         var isUnserved = call.Effect == CallEffect.None && !call.Policy.Has(MethodTraits.Lasting) && !context.Response.HasStarted;
-        if (isUnary && isUnserved && call.Policy.Access != Access.Peer && GrpcStatus.MessageOf(context) == NodeError.Stopped.Message)
+        if (isUnary && isUnserved && call.Policy.Access != Access.Peer && GrpcStatus.Of(context) == StatusCode.Unavailable)
             context.Features.Get<IHttpResetFeature>()?.Reset(RefusedStream);
     }
 }

@@ -7,6 +7,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Raft.Server.Calls;
+using Raft.Server.Connections;
 using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
 using Raft.Server.Limits;
@@ -67,6 +68,11 @@ internal static class GatewayEndpoints
         {
             await FailAsync(context, method, new Status(StatusCode.Unimplemented, "Method Not Allowed"));
             return;
+        }
+
+        if (!isWebSocket)
+        {
+            ReuseNotice.Observe(context);
         }
 
         var call = Call.Begin(context, target.Policy);

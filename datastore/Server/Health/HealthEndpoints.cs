@@ -100,7 +100,7 @@ internal sealed class GrpcHealthService(Readiness readiness, StopSignals signals
                 var now = Now();
                 if (!now.Equals(last))
                 {
-                    await responseStream.WriteAsync(now, ended.Token);
+                    await responseStream.WriteAsync(now, context.CancellationToken);
                     last = now;
                 }
             }

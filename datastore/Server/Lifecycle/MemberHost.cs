@@ -26,7 +26,7 @@ namespace Raft.Server.Lifecycle;
 /// </remarks>
 internal sealed class MemberHost(
     ServerOptions options, PeerCertificates certificates, PeerEndpoint endpoint, IHostApplicationLifetime lifetime, TimeProvider time,
-    StopSignals signals, AuditLog audit, LimitTable limits, ILoggerFactory loggers)
+    StopSignals processSignals, StopProgress stopProgress, AuditLog audit, LimitTable limits, ILoggerFactory loggers)
     : IAsyncDisposable
 {
     /// <summary>
@@ -37,7 +37,7 @@ internal sealed class MemberHost(
 
     private readonly ILogger _logger = loggers.CreateLogger<MemberHost>();
     private readonly SemaphoreSlim _changing = new(1, 1);
-    private volatile CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(signals.Announced);
+    private volatile StopSignals _signals = processSignals.CreateLinked();
 
     /// <summary>Completes when this member learns that it has been removed. The result describes how the removal was detected.</summary>
     private readonly TaskCompletionSource<string> _removal = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -71,16 +71,22 @@ internal sealed class MemberHost(
     public bool IsFenced => Identity is { } identity && options.FencedClusterIds.Contains(identity.ClusterId);
 
     /// <summary>
-    /// Canceled when the member stops serving clients, because the process is shutting down or the member has left its cluster. A member
-    /// that forms a new cluster gets a new token, so read this property once per call.
+    /// Canceled when the member ends its streams, because the process is shutting down or the member has left its cluster. A member that
+    /// forms a new cluster gets a new token, so read this property once per call.
     /// </summary>
-    public CancellationToken Stopping => _stopping.Token;
+    public CancellationToken Stopping => _signals.Announced;
 
-    /// <summary>Whether the process has begun to stop. It serves its clients until <see cref="Stopping"/>.</summary>
+    /// <summary>Like <see cref="Stopping"/>, but for all other calls. A graceful stop serves them until the shutdown timeout.</summary>
+    public CancellationToken Stopped => _signals.Closed;
+
+    /// <summary>Whether the process has begun to stop. It serves its clients until <see cref="Stopped"/>.</summary>
     public bool IsLeaving => lifetime.ApplicationStopping.IsCancellationRequested;
 
     /// <summary>Whether clients are moving to other members, because this one is stopping or sick.</summary>
     public bool IsLosingClients => IsLeaving || Running is not { Health.TurnsClientsAway: false };
+
+    /// <summary>Returns the signal that ends a call of a method.</summary>
+    public CancellationToken GetStop(MethodPolicy method) => method.Has(MethodTraits.EndsAtStop) ? Stopping : Stopped;
 
     /// <summary>Returns the running member.</summary>
     /// <exception cref="Grpc.Core.RpcException">The member is uninitialized, removed or fenced.</exception>
@@ -207,20 +213,25 @@ internal sealed class MemberHost(
         lifetime.StopApplication();
     }
 
+    /// <inheritdoc cref="RunningMember.SaveStore"/>
+    public void SaveStore() => _member?.SaveStore();
+
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync();
+        stopProgress.Step = "waiting for a change of the member's identity";
+        await _signals.CloseAsync();
         await _changing.WaitAsync();
         _removal.TrySetCanceled();
         await (_retirement ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_member is { } member)
         {
-            await member.DisposeAsync();
+            await member.CloseAsync(stopProgress);
         }
 
+        stopProgress.Step = "closing the data directory and the logs";
         _directory?.Dispose();
         _changing.Dispose();
-        _stopping.Dispose();
+        _signals.Dispose();
     }
 
     private async Task RestartAsync(DirectoryReplacement replacement)
@@ -231,7 +242,7 @@ internal sealed class MemberHost(
             {
                 Volatile.Write(ref _running, null);
                 endpoint.Withdraw();
-                await _stopping.CancelAsync();
+                await _signals.CloseAsync();
                 await previous.RetireAsync();
                 if (IsRemoved)
                 {
@@ -241,8 +252,8 @@ internal sealed class MemberHost(
                 _member = null;
                 await previous.DisposeAsync();
 
-                // Do not dispose the previous token source, because calls may still read its token.
-                _stopping = CancellationTokenSource.CreateLinkedTokenSource(signals.Announced);
+                // Do not dispose the previous signals, because calls may still read their tokens.
+                _signals = processSignals.CreateLinked();
             }
 
             _directory!.Replace(replacement);
@@ -300,7 +311,7 @@ internal sealed class MemberHost(
         _logger.RemovedFromCluster(
             new MemberId(member.Identity.MemberId).ToString(), member.Identity.ClusterId, source,
             staysAlive ? "Waiting for the pod and its volume to be deleted" : "Shutting down", options.DataDirectory);
-        await _stopping.CancelAsync();
+        await _signals.CloseAsync();
         if (hasServed)
         {
             await Task.Delay(RemovalGrace, time, lifetime.ApplicationStopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -6,7 +6,7 @@ using Raft.Storage.Ordered;
 
 namespace Raft.Server.Lifecycle;
 
-/// <summary>Logs the failure that ends the process, and provides its exit code. Thread-safe.</summary>
+/// <summary>Logs the failure that ends the process, provides its exit code, and ends a stop that hangs. Thread-safe.</summary>
 internal sealed class ProcessExit(ServerOptions options)
 {
     private static readonly TimeSpan StopMargin = TimeSpan.FromSeconds(10);
@@ -53,6 +53,10 @@ internal sealed class ProcessExit(ServerOptions options)
         }
     }
 
+    /// <summary>Limits the time of a graceful stop. Its own thread keeps watch, because the thread pool may be what hangs.</summary>
+    public void WatchStop(StopProgress progress) =>
+        new Thread(() => EndHangingStop(progress)) { IsBackground = true, Name = "stop" }.Start();
+
     /// <summary>Ends the process after an exception that nothing has caught. An orderly stop could wait for the failed thread.</summary>
     public bool Abort(Exception error)
     {
@@ -90,6 +94,19 @@ internal sealed class ProcessExit(ServerOptions options)
     private void EndIfStuck()
     {
         Thread.Sleep(options.ShutdownTimeout + StopMargin);
+        End();
+    }
+
+    private void EndHangingStop(StopProgress progress)
+    {
+        var limit = options.ShutdownDelay + options.ShutdownTimeout + StopMargin;
+        Thread.Sleep((int)Math.Min(limit.TotalMilliseconds, int.MaxValue));
+        using (var loggers = LoggerFactory.Create(logging => Logging.Configure(logging, options)))
+        {
+            loggers.CreateLogger("Raft.Server").StopHangs(progress.Step, limit);
+        }
+
+        Host?.SaveStore();
         End();
     }
 

@@ -26,6 +26,10 @@ internal sealed class RunningMember : IAsyncDisposable
     private readonly NodeLoop _loop;
     private readonly WatchLoop _watchLoop;
     private readonly SpaceWait _spaceWait;
+    private readonly Lock _saving = new();
+
+    /// <summary>Whether the store has been saved for the last time, and may be closed. Guarded by <see cref="_saving"/>.</summary>
+    private bool _isStoreSaved;
 
     public RunningMember(
         MemberIdentity identity, WriteAheadLog log, RocksStore store, PeerTransport transport, NodeLoop loop, Node.Node node,
@@ -120,18 +124,12 @@ internal sealed class RunningMember : IAsyncDisposable
     /// <summary>Whether the member has a leader and keeps up with it, which is what a client expects when it requires a leader.</summary>
     public bool WorksWithLeader => HasLeader && !Health.TurnsClientsAway;
 
-    /// <summary>
-    /// Transfers leadership if this member is the leader, rejects new requests, and lets those in flight finish. They need the peers, so
-    /// call this before the connections close. Requests that remain after the timeout are rejected.
-    /// </summary>
-    public async Task PrepareShutdownAsync(TimeSpan timeout)
+    /// <summary>Transfers leadership if this member is the leader. The member keeps serving requests.</summary>
+    public async Task ResignAsync(TimeSpan timeout)
     {
-        using var expiry = new CancellationTokenSource(timeout);
         try
         {
-            await Node.PrepareShutdownAsync().WaitAsync(timeout);
-            await Node.DrainAsync().WaitAsync(expiry.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _logger.ReadyToStop();
+            await Node.ResignAsync().WaitAsync(timeout);
         }
         catch (TimeoutException)
         {
@@ -141,9 +139,18 @@ internal sealed class RunningMember : IAsyncDisposable
         {
             // The node has already stopped, so it cannot transfer leadership.
         }
+    }
 
+    /// <summary>
+    /// Rejects new requests, and lets those in flight finish. They need the peers, so call this before the connections close. Requests
+    /// that remain after the timeout are rejected.
+    /// </summary>
+    public async Task DrainAsync(CancellationToken timeout)
+    {
+        await Node.DrainAsync().WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Node.RejectRequests();
         Store.CancelRewrites();
+        _logger.ReadyToStop();
     }
 
     /// <summary>
@@ -159,31 +166,60 @@ internal sealed class RunningMember : IAsyncDisposable
         await _transport.DisposeAsync();
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => CloseAsync(new StopProgress());
+
+    /// <summary>Disposes of the member, and reports each step.</summary>
+    public async ValueTask CloseAsync(StopProgress progress)
     {
+        progress.Step = "stopping the background tasks";
         _spaceWait.End();
         Store.CancelRewrites();
         await Tasks.StopAsync();
+
+        progress.Step = "closing the connections to the other members";
         await _transport.DisposeAsync();
+
+        progress.Step = "stopping the event loop";
         _loop.Dispose();
+
+        progress.Step = "stopping the watches";
         _watchLoop.Dispose();
         Fleet.Dispose();
+
+        progress.Step = "closing the Raft log";
         _log.Dispose();
+
+        progress.Step = "saving the store";
         Node.Store.Dispose();
-        SaveStore();
+        lock (_saving)
+        {
+            SaveStore();
+            _isStoreSaved = true;
+        }
+
+        progress.Step = "closing the store";
         Store.Dispose();
         Tasks.Dispose();
     }
 
-    private void SaveStore()
+    /// <summary>Makes the applied writes durable in the store, however long that takes. Thread-safe.</summary>
+    public void SaveStore()
     {
-        try
+        lock (_saving)
         {
-            Store.FlushLast();
-        }
-        catch (IOException error)
-        {
-            _logger.StoreNotSaved(error.Message);
+            if (_isStoreSaved)
+            {
+                return;
+            }
+
+            try
+            {
+                Store.FlushLast();
+            }
+            catch (IOException error)
+            {
+                _logger.StoreNotSaved(error.Message);
+            }
         }
     }
 }

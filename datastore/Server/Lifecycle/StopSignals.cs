@@ -2,23 +2,40 @@
 
 namespace Raft.Server.Lifecycle;
 
-/// <summary>The two moments at which a stopping process ends calls.</summary>
+/// <summary>The two moments at which a stopping process, or a member that leaves its cluster, ends calls.</summary>
 internal sealed class StopSignals : IDisposable
 {
-    private readonly CancellationTokenSource _announced = new();
-    private readonly CancellationTokenSource _closed = new();
+    private readonly CancellationTokenSource _announced;
+    private readonly CancellationTokenSource _closed;
 
-    public StopSignals() => (Announced, Closed) = (_announced.Token, _closed.Token);
+    public StopSignals()
+        : this(new(), new())
+    {
+    }
 
-    /// <summary>The clients have been asked to leave, so streams and waiting calls end. Calls in flight are served.</summary>
+    private StopSignals(CancellationTokenSource announced, CancellationTokenSource closed)
+    {
+        (_announced, _closed) = (announced, closed);
+        (Announced, Closed) = (announced.Token, closed.Token);
+    }
+
+    /// <summary>The clients have been asked to leave, so streams and the waits for locks end. All other calls are served.</summary>
     public CancellationToken Announced { get; }
 
-    /// <summary>The member serves no further call, so it no longer waits for the rest of a request.</summary>
+    /// <summary>The member serves no further call, so all that remain end.</summary>
     public CancellationToken Closed { get; }
 
-    public void Announce() => _announced.Cancel();
+    /// <summary>Returns signals that follow these, and can also be given sooner.</summary>
+    public StopSignals CreateLinked() =>
+        new(CancellationTokenSource.CreateLinkedTokenSource(Announced), CancellationTokenSource.CreateLinkedTokenSource(Closed));
 
-    public void Close() => _closed.Cancel();
+    public Task AnnounceAsync() => _announced.CancelAsync();
+
+    public async Task CloseAsync()
+    {
+        await AnnounceAsync();
+        await _closed.CancelAsync();
+    }
 
     public void Dispose()
     {

@@ -33,6 +33,9 @@ internal sealed class Caller(IFeatureCollection features)
         set;
     }
 
+    /// <summary>The count of the connection that includes this call. Null if a stop does not wait for the call.</summary>
+    public ConnectionWork? Work { get; set; }
+
     /// <summary>Null until the call holds or has met a limit.</summary>
     public CallLimits? MetLimits { get; private set; }
 

@@ -47,6 +47,8 @@ internal sealed class ConnectionAccount : IDisposable
     /// <summary>The holder of the connection itself, and of its short calls.</summary>
     public Holder Owner => _owner;
 
+    public ConnectionWork Work { get; } = new();
+
     /// <summary>Returns null if the connection is refused.</summary>
     /// <param name="bytes">The memory that the connection needs without any call.</param>
     public static ConnectionAccount? TryOpen(CallerAccounts accounts, EndPoint? remote, int bytes)

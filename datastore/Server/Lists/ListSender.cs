@@ -149,7 +149,7 @@ internal sealed class ListSender(
         }
 
         // A round at most doubles, because a slow client seems fast until its socket is full. A stopping member reads nothing ahead.
-        var isStopping = source.Stopping.IsCancellationRequested;
+        var isStopping = source.Stopped.IsCancellationRequested;
         var growth = isStopping ? 0 : Math.Min(2, RoundTime / (ClientTime - waitedBefore));
         _roundBytes = (long)Math.Min((SentBytes - sentBefore) * growth, RoundBytesMax);
         var isViewOld = isStopping || time.GetElapsedTime(_viewOpened) > ViewTimeMax;
@@ -243,7 +243,7 @@ internal sealed class ListSender(
     /// <summary>Returns false if the time passes first, or if the member is stopping.</summary>
     private async ValueTask<bool> CompletesAsync(Task task, TimeSpan timeout)
     {
-        await task.WaitAsync(timeout > TimeSpan.Zero ? timeout : TimeSpan.Zero, time, source.Stopping)
+        await task.WaitAsync(timeout > TimeSpan.Zero ? timeout : TimeSpan.Zero, time, source.Stopped)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return task.IsCompleted;
     }

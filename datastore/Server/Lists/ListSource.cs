@@ -8,6 +8,6 @@ namespace Raft.Server.Lists;
 /// <summary>A list, and the functions of the member that its sender needs.</summary>
 /// <param name="CompleteHeader">Adds the member's fields to a header with the revision.</param>
 /// <param name="GetRequests">Returns the number of the member's writes and reads so far.</param>
-/// <param name="Stopping">Is canceled when the member wants to close its store.</param>
+/// <param name="Stopped">Is canceled when the member wants to close its store.</param>
 internal sealed record ListSource(
-    RangeList List, Func<ResponseHeader, ResponseHeader> CompleteHeader, Func<long> GetRequests, CancellationToken Stopping);
+    RangeList List, Func<ResponseHeader, ResponseHeader> CompleteHeader, Func<long> GetRequests, CancellationToken Stopped);

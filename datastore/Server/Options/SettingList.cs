@@ -310,7 +310,7 @@ internal static class SettingList
             (o, v) => o with { ShutdownDelay = DurationOrZero(v, TimeSpan.FromMilliseconds(1)) }),
         new(
             "shutdown-timeout", "10000",
-            "Maximum time for calls to end during a graceful shutdown, in milliseconds or as a duration such as 10s. The member then "
+            "How long a stopping member serves the calls that have arrived, in milliseconds or as a duration such as 10s. The member then "
             + "saves its store, however long that takes.",
             (o, v) => o with { ShutdownTimeout = Milliseconds(v) }),
         new(

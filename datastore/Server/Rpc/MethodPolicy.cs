@@ -81,6 +81,9 @@ internal enum MethodTraits
 
     /// <summary>The method frees space and reveals nothing, so a stuck member serves it even if it has reached no leader.</summary>
     FreesSpace = 64,
+
+    /// <summary>A stream that may last for long, so a stopping member ends it at once. It serves other calls to their end.</summary>
+    EndsAtStop = 128,
 }
 
 /// <summary>A row of the <see cref="MethodTable"/>. It is also the metadata of the method's endpoint.</summary>

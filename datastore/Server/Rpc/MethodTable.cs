@@ -15,7 +15,7 @@ internal static class MethodTable
     private const MethodKind Admin = MethodKind.Administration;
 
     private static readonly MethodPolicy Reflection =
-        new("ServerReflectionInfo", Read, Anyone, OnArrival, Ignored, OnLearner | WhileStarting | Lasting);
+        new("ServerReflectionInfo", Read, Anyone, OnArrival, Ignored, OnLearner | WhileStarting | Lasting | EndsAtStop);
 
     public static IReadOnlyList<MethodPolicy> All { get; } =
     [
@@ -27,12 +27,12 @@ internal static class MethodTable
             new("DeleteRange", Write, User, Later, Stamped, NotOnStandby),
             new("Txn", Write, User, Later, Stamped, NotOnStandby),
             new("Compact", Admin, Root, Later, Stamped)),
-        .. Service("etcdserverpb.Watch", new MethodPolicy("Watch", Read, User, Later, Refused, Lasting | Prepaid)),
+        .. Service("etcdserverpb.Watch", new MethodPolicy("Watch", Read, User, Later, Refused, Lasting | Prepaid | EndsAtStop)),
         .. Service(
             "etcdserverpb.Lease",
             new("LeaseGrant", Write, User, Later, Stamped, NotOnStandby),
             new("LeaseRevoke", Write, User, Later, Stamped, NotOnStandby),
-            new("LeaseKeepAlive", Read, User, Later, Refused, WhileStarting | NotOnStandby | Prepaid),
+            new("LeaseKeepAlive", Read, User, Later, Refused, WhileStarting | NotOnStandby | Prepaid | EndsAtStop),
             new("LeaseTimeToLive", Read, User, OnArrival, Accepted),
             new("LeaseLeases", Read, User, Later, Accepted)),
         .. Service(
@@ -49,7 +49,7 @@ internal static class MethodTable
             new("Defragment", Admin, Root, OnArrival, Refused, FreesSpace),
             new("Hash", Read, Root, OnArrival, Accepted),
             new("HashKV", Read, Root, OnArrival, Accepted),
-            new("Snapshot", Admin, Root, OnArrival, Accepted, OnLearner | Lasting),
+            new("Snapshot", Admin, Root, OnArrival, Accepted, OnLearner | Lasting | EndsAtStop),
             new("MoveLeader", Admin, Root, OnArrival, Refused),
             new("Downgrade", Admin, Root, OnArrival, Stamped)),
         .. Service(
@@ -80,7 +80,7 @@ internal static class MethodTable
             new("Campaign", Write, User, Later, Refused, NotOnStandby | Lasting),
             new("Proclaim", Write, User, Later, Refused, NotOnStandby),
             new("Leader", Read, User, Later, Refused, NotOnStandby),
-            new("Observe", Read, User, Later, Refused, Lasting),
+            new("Observe", Read, User, Later, Refused, Lasting | EndsAtStop),
             new("Resign", Write, User, Later, Refused, NotOnStandby)),
         .. Service(
             "raft.v1.Sessions",
@@ -104,13 +104,14 @@ internal static class MethodTable
             new("ReadPasswords", Admin, Root, AfterBarrier, Refused)),
         .. Service(
             "raft.v1.Archive",
-            new("Snapshot", Admin, Root, AfterBarrier, Refused, Lasting),
+            new("Snapshot", Admin, Root, AfterBarrier, Refused, Lasting | EndsAtStop),
             new("Position", Read, Root, AfterBarrier, Refused),
-            new("Follow", Admin, Root, AfterBarrier, Refused, Lasting)),
+            new("Follow", Admin, Root, AfterBarrier, Refused, Lasting | EndsAtStop)),
         .. Service("raft.v1.Migration", new MethodPolicy("RaiseRevision", Admin, Root, Later, Refused, NotOnStandby)),
         .. Service("raft.v1.Passwords", new MethodPolicy("Ensure", Admin, Root, AfterBarrier, Refused)),
         .. Service(
-            "raft.v1.MemberStatus", new MethodPolicy("Watch", Read, Anyone, OnArrival, Accepted, OnLearner | WhileStarting | Lasting)),
+            "raft.v1.MemberStatus",
+            new MethodPolicy("Watch", Read, Anyone, OnArrival, Accepted, OnLearner | WhileStarting | Lasting | EndsAtStop)),
         .. Service(
             "raft.v1.Bootstrap",
             new("Identity", Read, Peer, OnArrival, Accepted, OnLearner),
@@ -122,7 +123,7 @@ internal static class MethodTable
         .. Service(
             "grpc.health.v1.Health",
             new("Check", Read, Anyone, OnArrival, Ignored, OnLearner | WhileStarting),
-            new("Watch", Read, Anyone, OnArrival, Ignored, OnLearner | WhileStarting | Lasting)),
+            new("Watch", Read, Anyone, OnArrival, Ignored, OnLearner | WhileStarting | Lasting | EndsAtStop)),
         .. Service("grpc.reflection.v1.ServerReflection", Reflection),
         .. Service("grpc.reflection.v1alpha.ServerReflection", Reflection),
     ];

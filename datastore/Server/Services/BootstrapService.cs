@@ -10,7 +10,7 @@ namespace Raft.Server.Services;
 
 /// <summary>Implements raft.v1.Bootstrap, which assigns an identity to a member.</summary>
 internal sealed class BootstrapService(
-    MemberHost host, Options.ServerOptions options, StreamedRestore restore, ForcedCluster forced, ClientRedirection redirection)
+    MemberHost host, Options.ServerOptions options, StreamedRestore restore, ForcedCluster forced, ClientConnections clients)
     : Bootstrap.BootstrapBase
 {
     public override Task<IdentityResponse> Identity(IdentityRequest request, ServerCallContext context) =>
@@ -59,7 +59,7 @@ internal sealed class BootstrapService(
         host.Require().Health.Drain();
         if (request.CloseConnections)
         {
-            await redirection.RedirectAllAsync(context.CancellationToken);
+            await clients.RedirectAllAsync(context.CancellationToken);
         }
 
         return new DrainResponse();

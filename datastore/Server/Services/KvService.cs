@@ -156,7 +156,7 @@ internal sealed class KvService(
     {
         var list = new RangeList(
             () => host.Require() == member ? member.Node.Store.OpenView() : throw RpcErrors.StoreClosed(), request, identity);
-        return new(new(list, member.CompleteHeader, () => member.Requests, host.Stopping), writer, context, responses, reads, time);
+        return new(new(list, member.CompleteHeader, () => member.Requests, host.Stopped), writer, context, responses, reads, time);
     }
 
     private async Task<TxnResponse> ReadAsync(TxnRequest request, HttpContext context)

@@ -75,7 +75,7 @@ internal sealed class LeaseRenewals(
                 var moreFollows = unflushed < UnflushedMax && _inFlight.Reader.TryPeek(out var next) && next.IsCompletedSuccessfully;
                 unflushed = moreFollows ? unflushed + 1 : 0;
                 responses.WriteOptions = moreFollows ? Buffered : Flushed;
-                await responses.WriteAsync(response, cancellation);
+                await responses.WriteAsync(response, CancellationToken.None); // canceling would reset the stream, without a status
             }
         }
     }

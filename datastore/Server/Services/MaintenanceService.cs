@@ -126,7 +126,7 @@ internal sealed class MaintenanceService(
         await ((Task)member.Node.ReadBarrierAsync())
             .WaitAsync(member.HasLeader ? Timeout.InfiniteTimeSpan : LeaderTimeout, context.CancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopping);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopped);
         for (var attempt = 1; ; attempt++)
         {
             try
@@ -179,7 +179,7 @@ internal sealed class MaintenanceService(
                     (chunk.Header, chunk.Version) = (member.CompleteHeader(chunk.Header), options.EtcdVersion.Cluster);
                     return responseStream.WriteAsync(chunk, ended);
                 },
-                canceled.Token);
+                canceled.Token, interruption: host.Stopped);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {

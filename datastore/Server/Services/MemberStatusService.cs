@@ -48,7 +48,7 @@ internal sealed class MemberStatusService(MemberHost host, Readiness readiness, 
                     continue;
                 }
 
-                await responseStream.WriteAsync(current, ended.Token);
+                await responseStream.WriteAsync(current, context.CancellationToken);
                 (sent, sentAt) = (current, time.GetTimestamp());
             }
             while (!request.Once && await timer.WaitForNextTickAsync(ended.Token));

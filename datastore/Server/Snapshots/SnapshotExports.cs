@@ -16,12 +16,14 @@ internal sealed class SnapshotExports(LimitTable limits, SilentConnections silen
 
     private readonly Slots _slots = new(limits.SnapshotExports, silent, LimitErrors.TooManyCalls);
 
+    /// <param name="cancellationToken">Ends the export between two chunks, so that its client can get a status.</param>
+    /// <param name="interruption">Ends it even within a chunk, which resets the stream.</param>
     public async Task SendAsync(
         Caller caller, ConcurrentStore store, Func<StoreJob> beginJob, Func<SnapshotResponse, CancellationToken, Task> sendAsync,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken, CancellationToken interruption)
     {
         using var stalled = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stalled.Token);
+        using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(interruption, stalled.Token);
         using var slot = await _slots.TakeAsync(caller);
         using var view = store.OpenView();
         using var checksum = new SnapshotChecksum();
@@ -44,9 +46,10 @@ internal sealed class SnapshotExports(LimitTable limits, SilentConnections silen
         {
             foreach (var chunk in batch)
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 chunk.Header = new ResponseHeader { Revision = revision };
                 stalled.CancelAfter(StallTimeout);
-                await sendAsync(chunk, ended.Token);
+                await sendAsync(chunk, interrupted.Token);
                 stalled.CancelAfter(Timeout.InfiniteTimeSpan);
             }
         }

@@ -28,18 +28,18 @@ internal sealed class WatchService(
     {
         var member = host.Require();
         var stopping = host.Stopping;
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
-        using var leaderless = LeaderMonitor.Start(member, context, options, ended);
-        using var expired = CancellationTokenSource.CreateLinkedTokenSource(ended.Token);
-        Call.Of(context).Deadline.CancelAtEnd(expired);
+        using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopped);
+        using var leaderless = LeaderMonitor.Start(member, context, options, interrupted);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(interrupted.Token, stopping);
+        Call.Of(context).Deadline.CancelAtEnd(ended);
         try
         {
             using var accounting = new WatchAccounting(load, accounts, limits.WatchesPerStream, Call.Of(context).Caller);
-            var writer = new WatchWriter(responseStream, context, scheduler, accounts, limits, ended.Token);
+            var writer = new WatchWriter(responseStream, context, scheduler, accounts, limits, interrupted.Token);
             await using var session = new WatchSession(
                 member, options, requestStream, writer, scheduler,
                 new WatchAccess(member, callers, scheduler, audit, context.GetHttpContext()), accounting, metrics.WatchSends);
-            await session.RunAsync(expired.Token);
+            await session.RunAsync(ended.Token);
         }
         catch (Exception error) when (error is OperationCanceledException or IOException && !DataDamage.IsReportedBy(error))
         {
@@ -49,7 +49,7 @@ internal sealed class WatchService(
                 throw RpcErrors.Create(NodeError.Stopped);
             }
 
-            if (expired.IsCancellationRequested && !ended.IsCancellationRequested)
+            if (ended.IsCancellationRequested && !interrupted.IsCancellationRequested)
             {
                 throw new RpcException(CallDeadline.Exceeded);
             }

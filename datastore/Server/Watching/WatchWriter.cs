@@ -12,7 +12,9 @@ using Raft.Server.Rpc;
 namespace Raft.Server.Watching;
 
 /// <summary>Writes the responses of one watch stream. Small responses are flushed in batches, and large responses in chunks.</summary>
-/// <param name="interruption">Ends the stream even within a response. A deadline does not, so that its client gets a status.</param>
+/// <param name="interruption">
+/// Ends the stream even within a response. A deadline and the announcement of a stop do not, so that the client gets a status.
+/// </param>
 internal sealed class WatchWriter(
     IServerStreamWriter<WatchFrame> responses, ServerCallContext context, WatchScheduler scheduler, CallerAccounts accounts,
     LimitTable limits, CancellationToken interruption)

@@ -40,7 +40,8 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, str
         }
         else
         {
-            open = new(holder, isStream);
+            call.Caller.Work = call.Policy.Has(MethodTraits.EndsAtStop) ? null : call.Caller.Account?.Work;
+            open = new(holder, isStream, work: call.Caller.Work);
         }
 
         open.Charge(1);
@@ -62,7 +63,9 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, str
 
     /// <summary>The resources of an open call. The default value holds none.</summary>
     /// <param name="payer">The connection, if it has paid for the call.</param>
-    public readonly struct OpenCall(Holder? holder, bool isStream, ConnectionAccount? payer = null) : IDisposable
+    /// <param name="work">Null if a stop does not wait for the call.</param>
+    public readonly struct OpenCall(Holder? holder, bool isStream, ConnectionAccount? payer = null, ConnectionWork? work = null)
+        : IDisposable
     {
         public void Dispose()
         {
@@ -72,6 +75,7 @@ internal sealed class CallLimiter(CallerAccounts accounts, Func<HttpContext, str
 
         internal void Charge(int sign)
         {
+            work?.Add(sign);
             if (payer is not null)
             {
                 holder?.Add(isStream ? Resource.PrepaidStreams : Resource.PrepaidShortCalls, sign);

@@ -55,6 +55,7 @@ internal sealed class RequestBodyReader(
         await using (_ended.Token.UnsafeRegister(static body => ((PipeReader)body!).CancelPendingRead(), body))
         await using (stopping.UnsafeRegister(static ended => ((CancellationTokenSource)ended!).Cancel(), _ended))
         {
+            using var wait = permit.Caller?.Work?.WaitForClient();
             read = await body.ReadAsync();
         }
 

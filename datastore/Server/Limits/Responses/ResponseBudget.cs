@@ -143,8 +143,15 @@ internal sealed class ResponseBudget(LimitTable limits, TimeProvider time)
     private bool IsShort(HttpContext context, long bytes) =>
         GetPermits(context) is var permits && (permits.ReadBytes / permits.Copies) + bytes <= ShortBytesMax;
 
-    private Task AwaitSendAsync(Task sending, HttpContext context, TimeSpan stallTime) =>
-        sending.IsCompleted ? sending : Call.Of(context).Caller.Limits.AwaitSendAsync(sending, context, stallTime, time);
+    private async Task AwaitSendAsync(Task sending, HttpContext context, TimeSpan stallTime)
+    {
+        if (sending.IsCompletedSuccessfully)
+            return;
+
+        var caller = Call.Of(context).Caller;
+        using var wait = caller.Work?.WaitForClient();
+        await caller.Limits.AwaitSendAsync(sending, context, stallTime, time);
+    }
 
     private ValueTask<bool> TryAwaitTurnAsync(HttpContext context, Permit permit, long bytes)
     {

@@ -93,19 +93,19 @@ internal sealed class WriteGate(MemberHost host, WriteMeter meter, LimitTable li
     {
         // The request's memory moves to the waiting writes. A tenant without a user is known by its prefix, on all its connections.
         var call = Call.Of(context);
-        var (caller, stopping, bytes) = (call.Caller, host.Stopping, call.Caller.Limits.RequestMemory?.Amount ?? 0);
+        var (caller, stopped, bytes) = (call.Caller, host.Stopped, call.Caller.Limits.RequestMemory?.Amount ?? 0);
         caller.Limits.Tenant = pass.Charge?.Tenant;
         caller.Limits.RequestMemory?.Dispose();
         try
         {
             return await call.Deadline.WaitAsync(
-                ended => _waiting.HoldPlaceAsync(caller, amount: 1, LimitErrors.TooManyCalls, HoldMemoryAsync, ended), stopping);
+                ended => _waiting.HoldPlaceAsync(caller, amount: 1, LimitErrors.TooManyCalls, HoldMemoryAsync, ended), stopped);
         }
         catch (Exception error)
         {
             pass.Charge?.Refund();
             pass.Dispose();
-            if (error is OperationCanceledException && stopping.IsCancellationRequested)
+            if (error is OperationCanceledException && stopped.IsCancellationRequested)
             {
                 throw RpcErrors.Create(NodeError.Stopped);
             }

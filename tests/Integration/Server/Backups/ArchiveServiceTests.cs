@@ -121,7 +121,8 @@ public sealed class ArchiveServiceTests
     {
         await using var server = await InProcessServer.StartAsync();
         var time = new FakeTimeProvider();
-        using var call = new ArchiveCall(server.Application.Services.GetRequiredService<MemberHost>().Require(), time, default, default);
+        var member = server.Application.Services.GetRequiredService<MemberHost>().Require();
+        using var call = new ArchiveCall(member, time, default, default, default);
         var sending = call.SendAsync(new UnreadResponses(), "chunk");
 
         time.Advance(TimeSpan.FromMinutes(19));

@@ -40,10 +40,12 @@ internal sealed class MethodCaller(string clientUrl, string peerUrl) : IDisposab
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
+    public static MethodDescriptor Describe(MethodPolicy policy) => Services[policy.Service].FindMethodByName(policy.Name);
+
     /// <summary>Returns the error of each entry's call, which is empty after a success.</summary>
     public async Task<List<string>> CallAsync(MethodPolicy policy)
     {
-        var method = Services[policy.Service].FindMethodByName(policy.Name);
+        var method = Describe(policy);
         var errors = new List<string>();
         foreach (var channel in policy.Access == Access.Peer ? [_peer] : new[] { _client, _unusual })
             errors.Add(await CallAsync(channel, method));

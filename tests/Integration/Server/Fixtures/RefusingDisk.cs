@@ -2,7 +2,7 @@
 
 namespace Raft.Server.Tests.Fixtures;
 
-/// <summary>Runs members on a file system that has no hard links, and refuses RocksDB's writes on request. Needs gcc.</summary>
+/// <summary>Runs members on a file system that has no hard links, and refuses or delays writes on request. Needs gcc.</summary>
 internal sealed class RefusingDisk : IDisposable
 {
     // Linux's errno values.
@@ -27,6 +27,8 @@ internal sealed class RefusingDisk : IDisposable
     /// <summary>Fails the writes to all files whose path contains a text, from a size on.</summary>
     public void Refuse(string name, int error, long aboveBytes = 0, int afterSeconds = 0) =>
         File.WriteAllText(Rule, $"{name} {aboveBytes} {error} {afterSeconds}");
+
+    public void Delay(string name, int seconds) => Refuse(name, error: 0, afterSeconds: seconds);
 
     public void Accept() => File.Delete(Rule);
 

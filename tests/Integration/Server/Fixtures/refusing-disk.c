@@ -38,6 +38,15 @@ ssize_t write(int descriptor, const void *data, size_t bytes)
     return -1;
 }
 
+ssize_t pwrite64(int descriptor, const void *data, size_t bytes, off64_t offset)
+{
+    int error = find_refusal(descriptor, bytes);
+    if (!error)
+        return syscall(SYS_pwrite64, descriptor, data, bytes, offset);
+    errno = error;
+    return -1;
+}
+
 int link(const char *existing, const char *path)
 {
     errno = EPERM;

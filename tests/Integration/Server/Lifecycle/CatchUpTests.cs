@@ -43,6 +43,43 @@ public sealed class CatchUpTests
     }
 
     [Fact]
+    public async Task A_member_that_catches_up_sends_away_the_clients_that_it_has_accepted_but_keeps_withholding_handshakes()
+    {
+        await using var cluster = new LocalCluster(ServerProgram.Raft, size: 3);
+        var (absent, isSlow) = (cluster.Members[0], false);
+        await using var link = new TcpRelay(new Uri(absent.PeerUrl).Port, ForwardAsync);
+        absent.AdvertisedPeerUrl = link.Url;
+        cluster.StartAll();
+        await cluster.WaitUntilReadyAsync();
+        await absent.Process!.TerminateAsync();
+        await new BulkClient(cluster.GetChannel(await cluster.WaitForLeaderAsync())).FillAsync("key", keys: 30, valueBytes: 500_000);
+        isSlow = true;
+        cluster.Restart(absent);
+        await LocalCluster.WaitUntilLiveAsync(absent);
+
+        using var patient = await RawHttp2Client.ConnectAsync(absent.ClientUrl);
+        var firstFrame = patient.ReadAsync();
+        using var eager = await RawHttp2Client.ConnectAsync(absent.ClientUrl);
+        await eager.RequestAsync("/etcdserverpb.KV/Range", [], RawHttp2Client.RangeMessage);
+        await eager.ReadUntilAsync(0, RawHttp2Client.FrameType.GoAway);
+
+        Assert.False(await absent.ProbeAsync("/readyz"));
+        Assert.False(firstFrame.IsCompleted);
+        Volatile.Write(ref isSlow, false);
+        Assert.Equal(RawHttp2Client.FrameType.Settings, (await firstFrame)?.Type);
+
+        async Task ForwardAsync(Stream from, Action<byte[]> forward, CancellationToken ended)
+        {
+            var buffer = new byte[16 * 1024];
+            while (await from.ReadAsync(buffer, ended) is > 0 and var count)
+            {
+                forward(buffer[..count]);
+                await Task.Delay(Volatile.Read(ref isSlow) ? count / 200 : 0, ended);
+            }
+        }
+    }
+
+    [Fact]
     public async Task The_spare_log_expires_without_further_writes()
     {
         await using var cluster = await LocalCluster.StartAsync(1, "--memory-limit=256Mi", "--log-retention=3s");

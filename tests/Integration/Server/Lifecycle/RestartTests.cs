@@ -186,11 +186,11 @@ public sealed partial class RestartTests
     }
 
     [Fact]
-    public async Task A_waiting_call_ends_at_its_deadline_and_a_stop_refuses_it_so_that_its_library_repeats_it()
+    public async Task A_waiting_call_ends_at_its_deadline_and_the_shutdown_timeout_refuses_it_so_that_its_library_repeats_it()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 3);
         await Task.WhenAll(cluster.Members.Select(each => each.Process!.KillAsync()));
-        using var restarted = await RestartedMember.StartAsync(cluster, cluster.Members[0], Patient);
+        using var restarted = await RestartedMember.StartAsync(cluster, cluster.Members[0], Patient, "--shutdown-timeout=2s");
 
         using var client = await RawHttp2Client.ConnectAsync(cluster.Members[0].ClientUrl);
         var waiting = await client.RequestAsync("/etcdserverpb.KV/Put", [], RawHttp2Client.RangeMessage);

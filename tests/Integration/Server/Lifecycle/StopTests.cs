@@ -126,7 +126,7 @@ public sealed class StopTests
 
     /// <summary>The view keeps the database open, as a rewrite does.</summary>
     [Fact]
-    public async Task A_clean_stop_cancels_defragmentations_and_saves_all_writes_in_a_store_that_is_still_in_use()
+    public async Task The_end_of_a_stop_cancels_defragmentations_and_saves_all_writes_in_a_store_that_is_still_in_use()
     {
         await using var server = await InProcessServer.StartAsync();
         var member = server.Application.Services.GetRequiredService<MemberHost>().Require();
@@ -135,7 +135,7 @@ public sealed class StopTests
         using var view = member.Store.OpenView();
         await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8("first") });
 
-        await member.PrepareShutdownAsync(TimeSpan.FromMinutes(1));
+        await member.DrainAsync(Stop);
         var error = await Assert.ThrowsAsync<RpcException>(() => maintenance.DefragmentAsync(new()).ResponseAsync);
         await server.Application.DisposeAsync();
 
@@ -153,7 +153,8 @@ public sealed class StopTests
         Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux lists the queues of sockets");
 
         // With two members, no other leader can take over.
-        await using var cluster = await LocalCluster.StartAsync(2, "--election-timeout=2000", "--shutdown-timeout=600000");
+        var timeout = doesLeaderReturn ? "10m" : "2s";
+        await using var cluster = await LocalCluster.StartAsync(2, "--election-timeout=2000", $"--shutdown-timeout={timeout}");
         var leader = await cluster.WaitForLeaderAsync();
         var follower = cluster.Members.First(member => member != leader);
         var kv = new KV.KVClient(cluster.GetChannel(follower));

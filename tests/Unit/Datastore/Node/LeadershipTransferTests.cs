@@ -14,22 +14,25 @@ public sealed class LeadershipTransferTests
         var cluster = new TestCluster().Elect();
         cluster.Network.Drops = message => message.To == cluster[2].Id && message.Kind == MessageKind.AppendRequest;
         cluster.Complete(cluster[1].Put("a", "1"));
-        var shutdown = cluster[1].Node.PrepareShutdownAsync();
+        var shutdown = cluster[1].Node.ResignAsync();
         cluster.Settle();
         Assert.True(shutdown.IsCompletedSuccessfully);
         Assert.Same(cluster[3], cluster.Leader);
     }
 
     [Fact]
-    public void A_stopping_leader_forwards_writes_during_the_transfer_and_rejects_them_afterwards()
+    public void A_stopping_leader_forwards_writes_until_it_drains()
     {
         var cluster = new TestCluster().Elect();
-        var shutdown = cluster[1].Node.PrepareShutdownAsync();
+        var shutdown = cluster[1].Node.ResignAsync();
         var write = cluster[1].Put("a", "1");
         cluster.Settle();
         Assert.True(shutdown.IsCompletedSuccessfully);
         cluster.Complete(write);
-        Assert.Equal(NodeError.Stopped, cluster.GetRejection(cluster[1].Put("b", "1")).Error);
+        cluster.Complete(cluster[1].Put("b", "1"));
+        var draining = cluster[1].Node.DrainAsync();
+        Assert.Equal(NodeError.Stopped, cluster.GetRejection(cluster[1].Put("c", "1")).Error);
+        cluster.TickUntil(() => draining.IsCompletedSuccessfully, ticksMax: 1);
         cluster.AssertSameState();
     }
 
@@ -39,7 +42,7 @@ public sealed class LeadershipTransferTests
         var cluster = new TestCluster().Elect();
         cluster[2].Crash();
         cluster[3].Crash();
-        var shutdown = cluster[1].Node.PrepareShutdownAsync();
+        var shutdown = cluster[1].Node.ResignAsync();
         cluster.Tick(45);
         Assert.True(shutdown.IsCompletedSuccessfully);
     }
@@ -49,7 +52,7 @@ public sealed class LeadershipTransferTests
     {
         var cluster = new TestCluster().Elect();
         cluster.Network.Drops = message => message.Kind == MessageKind.TimeoutNow && message.To == cluster[2].Id;
-        var shutdown = cluster[1].Node.PrepareShutdownAsync();
+        var shutdown = cluster[1].Node.ResignAsync();
         cluster.TickUntil(() => shutdown.IsCompleted, ticksMax: 45);
         Assert.Same(cluster[3], cluster.Leader);
     }
@@ -58,7 +61,7 @@ public sealed class LeadershipTransferTests
     public void A_follower_can_shut_down_immediately()
     {
         var cluster = new TestCluster().Elect();
-        var shutdown = cluster[2].Node.PrepareShutdownAsync();
+        var shutdown = cluster[2].Node.ResignAsync();
         cluster.Settle();
         Assert.True(shutdown.IsCompletedSuccessfully);
         Assert.Same(cluster[1], cluster.Leader);

@@ -53,7 +53,7 @@ public sealed class LeaseHandoverTests
 
         _cluster.Tick(20 * TicksPerSecond);
 
-        var stopping = _cluster[1].Node.PrepareShutdownAsync();
+        var stopping = _cluster[1].Node.ResignAsync();
         _cluster.Settle();
 
         Assert.True(stopping.IsCompletedSuccessfully);

@@ -31,6 +31,6 @@ public sealed class SnapshotExportsTests
 
         Task ExportAsync(int delayMs) => exports.SendAsync(
             TestLimits.CallerOf("a"), store, () => pace.Begin(StorePace.YieldTime, CancellationToken.None),
-            (_, ended) => Task.Delay(delayMs, ended), CancellationToken.None);
+            (_, ended) => Task.Delay(delayMs, ended), CancellationToken.None, CancellationToken.None);
     }
 }
