@@ -41,7 +41,7 @@ internal sealed class GracefulStop(
         silent.ResetAll();
 
         progress.Step = "closing the connections";
-        clients.AbortAll();
+        clients.ResetAllSoon();
         await server.StopAsync(end.Token);
     }
 
@@ -53,7 +53,7 @@ internal sealed class GracefulStop(
 
         progress.Step = "announcing the stop";
         var notice = clients.RedirectAllAsync(CancellationToken.None);
-        var lastCalls = clients.WaitForLastCallsAsync(timeout);
+        clients.StartMeasuringSilence();
 
         // Grpc.Net.Client keeps sending calls to a member for as long as a stream holds a connection open.
         await signals.AnnounceAsync();
@@ -64,7 +64,7 @@ internal sealed class GracefulStop(
         await member.ResignAsync(options.ShutdownTimeout / 2);
 
         progress.Step = "serving the last calls";
-        await lastCalls;
+        await clients.WaitForLastCallsAsync(timeout);
 
         progress.Step = "waiting for the requests of the other members";
         await member.DrainAsync(timeout);

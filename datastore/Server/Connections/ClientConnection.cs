@@ -37,7 +37,7 @@ internal sealed class ClientConnection(ConnectionContext connection, TimeProvide
     /// <summary>Asks the client to reconnect. Its calls in flight continue.</summary>
     public void Redirect() => _lifetime.RequestClose();
 
-    public void Abort() => _transport.Abort();
+    public void ResetSoon() => _ = _transport.ResetSoonAsync();
 
     public void End() => _ended.SetResult();
 

@@ -36,6 +36,13 @@ internal sealed class ClientConnections(TimeProvider time)
     /// <summary>Asks all clients to reconnect, and waits until they have left or their notice has ended. Streams stay open.</summary>
     public Task RedirectAllAsync(CancellationToken cancellation) => WaitForEndAsync(RedirectAll(), CloseAnnouncement.Notice, cancellation);
 
+    /// <summary>Lets the time until <see cref="WaitForLastCallsAsync"/> count towards the silence of the clients.</summary>
+    public void StartMeasuringSilence()
+    {
+        foreach (var client in All)
+            client.MeasureSilence();
+    }
+
     /// <summary>Waits until each client has left or fallen silent. Call it once, after the ports have closed.</summary>
     public async Task WaitForLastCallsAsync(CancellationToken timeout)
     {
@@ -49,11 +56,11 @@ internal sealed class ClientConnections(TimeProvider time)
         }
     }
 
-    /// <summary>Closes all connections, after a moment for their last responses.</summary>
-    public void AbortAll()
+    /// <summary>Gives the remaining clients a moment to read their errors and to leave, and then resets their connections.</summary>
+    public void ResetAllSoon()
     {
         foreach (var client in RedirectAll())
-            client.Abort();
+            client.ResetSoon();
     }
 
     private ICollection<ClientConnection> RedirectAll()

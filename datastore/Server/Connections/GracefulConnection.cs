@@ -132,6 +132,19 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
         }
     }
 
+    /// <summary>Resets the connection after the <see cref="CloseTimeout"/>, without waiting for the client any further.</summary>
+    public async Task ResetSoonAsync()
+    {
+        await Task.Delay(CloseTimeout);
+        await ResetAsync();
+    }
+
+    private Task ResetAsync()
+    {
+        _connection.Abort();
+        return _closed.CancelAsync();
+    }
+
     private async Task EndAsync()
     {
         if (await HasEndedAsync())
@@ -143,8 +156,7 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
         _output.Reader.CancelPendingRead();
         if (!await HasEndedAsync())
         {
-            _connection.Abort();
-            await _closed.CancelAsync();
+            await ResetAsync();
         }
     }
 
