@@ -31,14 +31,23 @@ internal sealed record CallingApplication : Application
 
     public static IReadOnlyList<CallingApplication> OfEachLibrary =>
     [
-        new("go", ToolCache.GetPath("go-caller", "tests/build-go-clients.sh")),
-        new("python", "/usr/bin/python3", Repository.Find($"{Sources}/caller.py")),
+        new("go", Go),
+        new("python", Python),
         new("dotnet-etcd", Environment.ProcessPath!, DotnetEtcdCaller.Command),
         new("nodejs", "env", $"NODE_PATH={NodeModules}", "node", Repository.Find($"{Sources}/caller.js")) { RenewsAtRandom = true },
     ];
 
+    /// <summary>These also delete prefixes, revoke leases, take free locks, and put values of 300 KiB.</summary>
+    public static IReadOnlyList<CallingApplication> WithVariedCalls => [CreateVaried("go", Go), CreateVaried("python", Python)];
+
+    private string[] FurtherActivities { get; init; } = [];
+
     /// <summary>Whether a single renewal picks any member, even one that is down, and is not repeated. It fails with any server.</summary>
     private bool RenewsAtRandom { get; init; }
+
+    private static string[] Go => [ToolCache.GetPath("go-caller", "tests/build-go-clients.sh")];
+
+    private static string[] Python => ["/usr/bin/python3", Repository.Find($"{Sources}/caller.py")];
 
     private static string NodeModules => ToolCache.GetPath("node-etcd3/node_modules", $"{Sources}/node-etcd3.sh");
 
@@ -52,5 +61,10 @@ internal sealed record CallingApplication : Application
         },
         new WatchTrack(Name, timeline) { WorstAllowed = ClientVerdict.Error },
         new LeaseTrack(Name, timeline, KeptLeaseTime, RenewalInterval) { WorstAllowed = ClientVerdict.Error },
+        .. FurtherActivities.Select(
+            activity => new RepeatedCallTrack(Name, activity, timeline, CallPause) { WorstAllowed = ClientVerdict.Late }),
     ];
+
+    private static CallingApplication CreateVaried(string name, string[] command) =>
+        new(name, ["env", "VARIED_CALLS=1", .. command]) { FurtherActivities = ["delete", "revoke", "lock", "large"] };
 }

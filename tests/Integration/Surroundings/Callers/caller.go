@@ -8,12 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"math/rand"
 	"os"
 	"strconv"
 	"strings"
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
+	"go.etcd.io/etcd/etcdserver/api/v3lock/v3lockpb"
 	"go.etcd.io/etcd/pkg/transport"
 )
 
@@ -22,6 +24,8 @@ const (
 	callPause           = 50 * time.Millisecond
 	keptLeaseSeconds    = 9
 	renewedLeaseSeconds = 3600
+	variedCallers       = 2
+	largeValueBytes     = 300 * 1024
 )
 
 type caller struct {
@@ -40,6 +44,12 @@ func main() {
 	go repeat("read", withTimeout(app.read))
 	go repeat("renew", withTimeout(app.renew))
 	go repeat("watch", app.watch)
+	for number := 0; os.Getenv("VARIED_CALLS") != "" && number < variedCallers; number++ {
+		go repeat("delete", reported("delete", app.deletePrefix))
+		go repeat("revoke", reported("revoke", app.revoke))
+		go repeat("lock", reported("lock", app.lock))
+		go repeat("large", reported("large", app.putLarge))
+	}
 	repeat("lease", app.keep)
 }
 
@@ -74,6 +84,42 @@ func withTimeout(call func(context.Context) error) func() error {
 		defer cancel()
 		return call(ctx)
 	}
+}
+
+func reported(activity string, call func(context.Context) error) func() error {
+	return withTimeout(func(ctx context.Context) error {
+		err := call(ctx)
+		if err == nil {
+			fmt.Println(activity, "ok")
+		}
+		return err
+	})
+}
+
+func (app *caller) deletePrefix(ctx context.Context) error {
+	_, err := app.client.Delete(ctx, "deleted/", clientv3.WithPrefix())
+	return err
+}
+
+func (app *caller) revoke(ctx context.Context) error {
+	lease, err := app.client.Grant(ctx, renewedLeaseSeconds)
+	if err != nil {
+		return err
+	}
+	_, err = app.client.Revoke(ctx, lease.ID)
+	return err
+}
+
+func (app *caller) lock(ctx context.Context) error {
+	name := fmt.Sprintf("free/%s/%d", app.name, rand.Int63())
+	locks := v3lockpb.NewLockClient(app.client.ActiveConnection())
+	_, err := locks.Lock(ctx, &v3lockpb.LockRequest{Name: []byte(name), Lease: int64(app.renewed)})
+	return err
+}
+
+func (app *caller) putLarge(ctx context.Context) error {
+	_, err := app.client.Put(ctx, "large/"+app.name, strings.Repeat("x", largeValueBytes))
+	return err
 }
 
 func (app *caller) write(ctx context.Context) error {

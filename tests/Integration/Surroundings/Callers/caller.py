@@ -14,6 +14,8 @@ CALL_TIMEOUT = 5
 CALL_PAUSE = 0.05
 KEPT_LEASE_SECONDS = 9
 RENEWED_LEASE_SECONDS = 3600
+VARIED_CALLERS = 2
+LARGE_VALUE_BYTES = 300 * 1024
 
 
 class CallingApplication:
@@ -37,6 +39,24 @@ class CallingApplication:
     def renew(self):
         refresh(self.renewed)
         report("renew ok")
+
+    def delete(self):
+        self.client.delete_prefix("deleted/")
+        report("delete ok")
+
+    def revoke(self):
+        self.client.lease(RENEWED_LEASE_SECONDS).revoke()
+        report("revoke ok")
+
+    def lock(self):
+        """The library lacks the lock service. A lock's name is field 1 of its request, as is the key of a range."""
+        request = etcd3.etcdrpc.RangeRequest(key=f"free/{self.name}/{os.urandom(8).hex()}".encode())
+        self.client.channel.unary_unary("/v3lockpb.Lock/Lock")(request.SerializeToString(), CALL_TIMEOUT)
+        report("lock ok")
+
+    def large(self):
+        self.client.put(f"large/{self.name}", "x" * LARGE_VALUE_BYTES)
+        report("large ok")
 
     def watch(self):
         events, _ = self.client.watch("tick", start_revision=self.next_revision)
@@ -83,7 +103,10 @@ def repeat(activity, work):
 
 def main(name, folder, revision, *urls):
     app = CallingApplication(name, connect(folder, urls), int(revision))
-    for activity, work in {"write": app.write, "read": app.read, "renew": app.renew, "watch": app.watch, "lease": app.keep}.items():
+    activities = [("write", app.write), ("read", app.read), ("renew", app.renew), ("watch", app.watch), ("lease", app.keep)]
+    if os.environ.get("VARIED_CALLS"):
+        activities += [("delete", app.delete), ("revoke", app.revoke), ("lock", app.lock), ("large", app.large)] * VARIED_CALLERS
+    for activity, work in activities:
         threading.Thread(target=repeat, args=(activity, work)).start()
     threading.Event().wait()
 

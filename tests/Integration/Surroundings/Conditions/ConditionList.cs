@@ -14,7 +14,7 @@ internal static class ConditionList
     [
         new Outage(120), new GracefulStops(usesTls: true), new Outage(45), new PausedClients(), new SilentNameServer(),
         new RenewedCertificates(), new RollingRestart(), new PacketLoss(), new GracefulStops(usesTls: false), new Outage(10),
-        new SlowStart(), new Crash(isOfAll: false), new Crash(isOfAll: true), new DataOnFuse(), new SlowDisks(),
+        new SlowStart(), new Crash(isOfAll: false), new DistantStops(), new Crash(isOfAll: true), new DataOnFuse(), new SlowDisks(),
     ];
 
     public static Condition Find(string name) => All.Single(condition => condition.Name == name);

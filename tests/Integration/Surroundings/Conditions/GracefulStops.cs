@@ -9,10 +9,8 @@ using Raft.Surroundings.Tests.Verdicts;
 namespace Raft.Surroundings.Tests.Conditions;
 
 /// <summary>Several rolling restarts, in which no call of a client that lists all members may fail.</summary>
-internal sealed class GracefulStops(bool usesTls) : Condition
+internal class GracefulStops(bool usesTls) : Condition
 {
-    private const int Rounds = 5;
-
     /// <summary>The Node.js library shuns a member for five seconds after it has failed, so three stops must not fit into these.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2.5);
 
@@ -30,6 +28,8 @@ internal sealed class GracefulStops(bool usesTls) : Condition
     public override TimeSpan Tolerance => Application.CallTimeout;
 
     public override TimeSpan Patience => TimeSpan.FromSeconds(20);
+
+    protected virtual int Rounds => 5;
 
     public override async Task HappenAsync(TrialScene scene)
     {

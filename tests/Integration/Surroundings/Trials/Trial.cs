@@ -125,14 +125,22 @@ internal sealed class Trial(Condition condition, TrialScene scene)
         }
     }
 
+    private IEnumerable<string> ListEndpoints(Application application)
+    {
+        if (scene.Links.Count > 0)
+            return scene.Links.Select(static link => link.Url);
+
+        var members = application.KnowsAllMembers ? scene.Cluster.Members : [scene.Home];
+        var ports = scene.ProxyPort is { } proxy ? [proxy] : members.ConvertAll(static member => member.ClientPort);
+        return ports.Select(port => $"{scene.Home.ClientScheme}://{TrialScene.ClientAddress}:{port}");
+    }
+
     private void Start(Application application, long firstRevision)
     {
         var tracks = application.CreateTracks(Timeline);
         scene.Tracks.AddRange(tracks);
 
-        var members = application.KnowsAllMembers ? scene.Cluster.Members : [scene.Home];
-        var ports = scene.ProxyPort is { } proxy ? [proxy] : members.ConvertAll(static member => member.ClientPort);
-        var endpoints = ports.Select(port => $"{scene.Home.ClientScheme}://{TrialScene.ClientAddress}:{port}");
+        var endpoints = ListEndpoints(application);
         string[] command = [.. application.Command, application.Name, scene.Folder, $"{firstRevision}", .. endpoints];
         scene.Applications.Add(scene.Run(application.Name, command, Record));
 

@@ -52,6 +52,9 @@ internal sealed class TrialScene
     /// <summary>If set, all applications connect to this port instead of the members.</summary>
     public int? ProxyPort { get; set; }
 
+    /// <summary>If there are any, all applications connect to these instead of the members. They end with the trial's process.</summary>
+    public List<TcpRelay> Links { get; } = [];
+
     public List<ChildProcess> Applications { get; } = [];
 
     /// <summary>The exception of a task that should have run until the end of the trial, or null.</summary>
