@@ -188,11 +188,15 @@ public sealed class Node
     }
 
     /// <summary>Renews a lease. The response contains the TTL in seconds, or 0 if the lease does not exist.</summary>
-    /// <param name="renewer">The caller, or null to check no permissions.</param>
+    /// <param name="renewer">The caller, without a user if it is anonymous.</param>
     /// <exception cref="RequestRejectedException">No leader responded in time.</exception>
     /// <exception cref="CommandRejectedException">The caller may not renew the lease.</exception>
-    public async Task<LeaseKeepAliveResponse> RenewLeaseAsync(LeaseKeepAliveRequest request, AuthIdentity? renewer = null) =>
+    public async Task<LeaseKeepAliveResponse> RenewLeaseAsync(LeaseKeepAliveRequest request, AuthIdentity renewer) =>
         (await _loop.Leases.SendAsync(new() { LeaseKeepAlive = request, Renewer = renewer }).ConfigureAwait(false)).LeaseKeepAlive;
+
+    /// <summary>Asks the leader whether it still renews leases, without renewing one.</summary>
+    /// <exception cref="RequestRejectedException">The leader has stopped renewing, or no leader responded in time.</exception>
+    public Task ProbeRenewalsAsync() => _loop.Leases.SendAsync(new() { LeaseKeepAlive = new() });
 
     /// <summary>Returns the remaining lease TTL in seconds, or -1 if the lease does not exist. The response contains no keys.</summary>
     /// <exception cref="RequestRejectedException">No leader responded in time.</exception>

@@ -81,6 +81,11 @@ internal static partial class LogMessages
     public static partial void WrongPassword(this ILogger logger, string user);
 
     [LoggerMessage(
+        210, LogLevel.Warning,
+        "Refused to renew the lease {Lease:x16} for {Client}: {Cause}. {Omitted} earlier refusals with this cause were not logged")]
+    public static partial void RenewalRefused(this ILogger logger, long lease, string client, string cause, int omitted);
+
+    [LoggerMessage(
         16, LogLevel.Information,
         "Initial corruption check completed at revision {Revision}; compared hashes with {Responses} of {Peers} peers")]
     public static partial void CheckedAtStart(this ILogger logger, long revision, int responses, int peers);

@@ -57,11 +57,7 @@ internal static class ServerApplication
             options.ClientTls, "client",
             [.. options.ListenClientUrls, .. options.ListenClientHttpUrls, .. options.ListenMetricsUrls, .. options.AdvertiseClientUrls]);
         var peerCertificates = Load(options.PeerTls, "peer", [.. options.ListenPeerUrls, .. options.AdvertisePeerUrls]);
-        var tokenSigning = new TokenSigning(options.AuthToken.IsSigned ? new SignedTokens(options.AuthToken, TimeProvider.System) : null);
-        if (tokenSigning.Signed?.Warning is { } warning)
-        {
-            startLogger.SettingNotice(warning);
-        }
+        var tokens = CreateTokens(options, startLogger);
 
         builder.WebHost.UseSockets(sockets =>
         {
@@ -79,7 +75,7 @@ internal static class ServerApplication
         builder.Services.AddHostedService(_ => new RevocationCheck(certificates, TimeProvider.System));
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(_ => new BlockPool(options.Memory.IdleBufferBytes));
         builder.Services.AddSingleton(new PeerCertificates(peerCertificates));
-        builder.Services.AddSingleton(tokenSigning);
+        builder.Services.AddSingleton(tokens);
         AddServices(builder.Services, options);
 
         var app = builder.Build();
@@ -95,6 +91,16 @@ internal static class ServerApplication
         }
     }
 
+    private static ITokens CreateTokens(ServerOptions options, ILogger logger)
+    {
+        if (!options.AuthToken.IsSigned)
+            return new SimpleTokens(options.AuthTokenTtl, TimeProvider.System);
+        var tokens = new SignedTokens(options.AuthToken, TimeProvider.System);
+        if (tokens.Warning is { } warning)
+            logger.SettingNotice(warning);
+        return tokens;
+    }
+
     private static void AddServices(IServiceCollection services, ServerOptions options)
     {
         services.AddRoutingCore();
@@ -103,6 +109,7 @@ internal static class ServerApplication
         services.AddCors();
         services.AddSingleton<PasswordHashing>();
         services.AddSingleton<AuthGate>();
+        services.AddSingleton<RenewalLog>();
         services.AddSingleton<CallerAuthenticator>();
         services.AddSingleton<AuthService>();
         services.AddSingleton<MemberHost>();

@@ -110,11 +110,15 @@ internal sealed class LeaseRequests(
         return forwarder.ForwardAsync(leader, forwarded, cancellation);
     }
 
+    /// <summary>Whether a request comes from <see cref="Node.ProbeRenewalsAsync"/>. It renews nothing, as no lease has the ID 0.</summary>
+    private static bool IsProbe(ForwardRequest request) => request is { Renewer: null, LeaseKeepAlive.ID: 0 };
+
     /// <exception cref="CommandRejectedException">The caller may not renew the lease.</exception>
     private void RequirePermission(ForwardRequest request)
     {
-        if (request is not { Renewer: { } renewer, LeaseKeepAlive: { } renewal } || !store.Auth.IsEnabled)
+        if (request.LeaseKeepAlive is not { } renewal || IsProbe(request) || !store.Auth.IsEnabled)
             return;
+        var renewer = request.Renewer ?? new();
         using var view = store.OpenView();
         if (view.CheckRenewal(renewer, renewal.ID) is { } denied)
             throw new CommandRejectedException(denied);

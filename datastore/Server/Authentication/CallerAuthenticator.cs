@@ -5,7 +5,6 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Raft.Client.Connections;
 using Raft.KeyValue.Auth;
-using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server.Calls;
@@ -20,7 +19,7 @@ namespace Raft.Server.Authentication;
 /// Identifies the user who sent a request, based on the auth token or the common name in the client certificate. The store checks
 /// permissions later: when a write is applied, or against the view that serves a read.
 /// </summary>
-internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, TokenSigning tokens)
+internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, ITokens tokens, RenewalLog renewalLog)
 {
     /// <summary>The metadata key in which gRPC clients send their token.</summary>
     private const string TokenKey = "token";
@@ -95,7 +94,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
 
     /// <summary>Returns the caller of a stream of renewals. It can outlive the context.</summary>
     public Renewer CreateRenewer(RunningMember member, HttpContext context) => new(
-        member, tokens.Signed, options.AuthTokenTtl, FindToken(context), FindCertified(member, context),
+        member.Node, tokens, renewalLog, Call.Of(context).Caller.Host, FindToken(context), FindCertified(member, context),
         needsAuthentication: !gate.Admits(auth: null, context));
 
     /// <summary>Returns the user whose account a call is charged to, or null. It never waits, and grants no access.</summary>
@@ -111,10 +110,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
             return Call.Of(context).IsJson ? null : FindCertified(member, context)?.User;
         }
 
-        // The library validates a signed token synchronously, because its key is local.
-        return tokens.Signed is not { } signed ? Find(member, token)?.User
-            : signed.ReadAsync(token) is { IsCompletedSuccessfully: true } read ? read.Result?.User
-            : null;
+        return tokens.FindUser(member.Node.Store, token);
     }
 
     /// <summary>
@@ -170,35 +166,13 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
     }
 
     private async ValueTask<AuthIdentity?> IdentifyAsync(RunningMember member, HttpContext context) => FindToken(context) is { } token
-        ? await (tokens.Signed?.ReadAsync(token) ?? FindAsync(member, token)) ?? throw RpcErrors.Create(AuthError.InvalidToken)
+        ? await tokens.IdentifyAsync(member.Node, token) ?? throw RpcErrors.Create(AuthError.InvalidToken)
         : FindCertified(member, context);
 
     private AuthIdentity? FindCertified(RunningMember member, HttpContext context) =>
         options.ClientTls.RequireClientCertificate && FindCommonName(context) is { Length: > 0 } name
             ? new AuthIdentity { User = name, AuthRevision = member.Node.Store.Auth.Revision, PasswordStamp = 0 }
             : null;
-
-    private async Task<AuthIdentity?> FindAsync(RunningMember member, string token)
-    {
-        if (Find(member, token) is { } known)
-        {
-            return known;
-        }
-
-        try
-        {
-            // The token may have been issued so recently that this member has not applied the log entry for it yet.
-            await member.Node.ReadBarrierAsync();
-        }
-        catch (RequestRejectedException)
-        {
-            return null;
-        }
-
-        return Find(member, token);
-    }
-
-    private AuthIdentity? Find(RunningMember member, string token) => member.Node.Store.FindIdentity(token, options.AuthTokenTtl);
 
     /// <summary>
     /// Returns the common name in the client certificate, or null if there is no certificate. As in etcd, the JSON gateway does not forward

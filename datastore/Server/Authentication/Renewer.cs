@@ -4,7 +4,6 @@ using Raft.KeyValue.Auth;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Lifecycle;
 using Raft.Server.Rpc;
 
 namespace Raft.Server.Authentication;
@@ -13,67 +12,68 @@ namespace Raft.Server.Authentication;
 /// Renews leases in the name of the caller of one stream. Clients renew for months without logging in again, so their token counts even
 /// after it has expired. The leader checks the user's current password and permissions. Thread-safe.
 /// </summary>
+/// <param name="address">The caller's address, for the log.</param>
 /// <param name="token">The caller's token, or null.</param>
 /// <param name="certified">The user that the caller's certificate names, or null.</param>
 /// <param name="needsAuthentication">Whether <c>--require-auth</c> refuses this caller while authentication is off.</param>
 internal sealed class Renewer(
-    RunningMember member, SignedTokens? signed, TimeSpan tokenTtl, string? token, AuthIdentity? certified, bool needsAuthentication)
+    Node.Node node, ITokens tokens, RenewalLog log, string address, string? token, AuthIdentity? certified, bool needsAuthentication)
 {
     private static readonly AuthIdentity Anonymous = new();
 
-    /// <summary>Null as long as the token has not been verified.</summary>
-    private volatile AuthIdentity? _identity = token is null ? certified ?? Anonymous : null;
+    /// <summary>The user of the token. Null as long as that has not been verified.</summary>
+    private volatile AuthIdentity? _identity;
 
     private volatile bool _hasRenewed;
 
     /// <summary>The caller's name, or null if it is unknown.</summary>
-    public string? User => _identity is { User: { Length: > 0 } user } ? user : null;
+    public string? User => token is null ? certified?.User : _identity?.User;
 
     /// <exception cref="CommandRejectedException">The caller may not renew the lease.</exception>
     public async Task<LeaseKeepAliveResponse> RenewAsync(LeaseKeepAliveRequest request)
     {
-        if (needsAuthentication && !member.Node.Store.Auth.IsEnabled)
+        if (needsAuthentication && !node.Store.Auth.IsEnabled)
+        {
+            log.Add(request.ID, User, address, AuthError.Closed);
             throw RpcErrors.Create(AuthError.Closed);
+        }
+
         try
         {
-            var response = await (token is null ? member.Node.RenewLeaseAsync(request, _identity) : RenewWithTokenAsync(request, token));
+            var renewal = token is null ? node.RenewLeaseAsync(request, certified ?? Anonymous) : RenewWithTokenAsync(request, token);
+            var response = await renewal;
             _hasRenewed = true;
             return response;
         }
-        catch (CommandRejectedException rejection) when (_hasRenewed && rejection.Error != AuthError.PermissionDenied)
+        catch (CommandRejectedException rejection)
         {
-            throw RpcErrors.LogInAgain();
+            log.Add(request.ID, User, address, rejection.Error);
+            if (_hasRenewed && rejection.Error != AuthError.PermissionDenied)
+                throw RpcErrors.LogInAgain();
+            throw;
         }
     }
 
     private async Task<LeaseKeepAliveResponse> RenewWithTokenAsync(LeaseKeepAliveRequest request, string token)
     {
+        // As in etcd, a renewal keeps a token from expiring.
+        tokens.MarkUsed(node.Store, token);
         if (await IdentifyAsync(token) is { } identity)
-            return await member.Node.RenewLeaseAsync(request, identity);
-        if (signed is null && member.EarlierTokens.MayRenew(token))
-            return await member.Node.RenewLeaseAsync(request, renewer: null);
+            return await node.RenewLeaseAsync(request, identity);
         try
         {
             // While authentication is off, any token is ignored.
-            return await member.Node.RenewLeaseAsync(request, Anonymous);
+            return await node.RenewLeaseAsync(request, Anonymous);
         }
         catch (CommandRejectedException)
         {
             // This member may not have applied the user's password yet.
-            await member.Node.ReadBarrierAsync();
+            await node.ReadBarrierAsync();
             identity = await IdentifyAsync(token) ?? throw new CommandRejectedException(AuthError.InvalidToken);
-            return await member.Node.RenewLeaseAsync(request, identity);
+            return await node.RenewLeaseAsync(request, identity);
         }
     }
 
-    private async ValueTask<AuthIdentity?> IdentifyAsync(string token)
-    {
-        var store = member.Node.Store;
-        if (signed is not null)
-            return _identity ??= await signed.ReadForRenewalAsync(token, store.Auth);
-
-        // As in etcd, a renewal keeps a token from expiring, so look it up each time.
-        var listed = store.FindIdentity(token, tokenTtl);
-        return _identity ??= listed ?? SimpleTokens.Verify(store.Auth, token);
-    }
+    private async ValueTask<AuthIdentity?> IdentifyAsync(string token) =>
+        _identity ??= await tokens.IdentifyRenewerAsync(node.Store, token);
 }

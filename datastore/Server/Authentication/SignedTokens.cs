@@ -3,12 +3,14 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Grpc.Core;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using Raft.Client.Connections;
 using Raft.KeyValue.Auth;
 using Raft.Protocol.V1;
 using Raft.Server.Options;
+using Raft.Serving;
 
 namespace Raft.Server.Authentication;
 
@@ -17,11 +19,13 @@ namespace Raft.Server.Authentication;
 /// revision) and <c>exp</c>. Members do not store these tokens, so a token cannot be revoked. However, the store rejects a token whose
 /// <c>stamp</c> is not that of the user's password. Without that claim, it rejects tokens from before the last change to users or roles.
 /// </summary>
-internal sealed class SignedTokens
+internal sealed class SignedTokens : ITokens
 {
     private const string UserClaim = "username";
     private const string RevisionClaim = "revision";
     private const string StampClaim = "stamp";
+
+    private static readonly Status CannotIssue = new(StatusCode.Unknown, "auth: token signing attempted with verify-only key");
 
     private readonly JsonWebTokenHandler _handler = new() { SetDefaultTimesOnTokenCreation = false };
     private readonly TokenSettings _settings;
@@ -64,16 +68,56 @@ internal sealed class SignedTokens
     }
 
     /// <summary>Whether this member can create tokens. With only a public key, it can only verify tokens from another issuer.</summary>
-    public bool CanIssue => _credentials is not null;
+    private bool CanIssue => _credentials is not null;
 
     /// <summary>A weakness of the key, or null.</summary>
     public string? Warning { get; private set; }
+
+    public IssuedToken Issue(AuthState auth, string user)
+    {
+        if (!CanIssue)
+        {
+            throw new RpcException(CannotIssue);
+        }
+
+        return new(Sign(user, auth.Revision, auth.FindPasswordStamp(user)), Grant: null);
+    }
+
+    public ValueTask<AuthIdentity?> IdentifyAsync(Node.Node node, string token) => new(ReadAsync(token));
+
+    /// <summary>Only the token of another issuer must not have expired.</summary>
+    public async ValueTask<AuthIdentity?> IdentifyRenewerAsync(ConcurrentStore store, string token)
+    {
+        if (await ReadAsync(token, _timelessValidation) is { HasPasswordStamp: true } issued)
+        {
+            return issued;
+        }
+
+        // With a stamp, the stream outlasts the changes of other users.
+        var foreign = await ReadAsync(token);
+        var auth = store.Auth;
+        if (foreign?.AuthRevision >= auth.Revision && auth.FindPasswordStamp(foreign.User) is { } stamp)
+        {
+            foreign.PasswordStamp = stamp;
+        }
+
+        return foreign;
+    }
+
+    /// <summary>The library validates a token synchronously, because its key is local.</summary>
+    public string? FindUser(ConcurrentStore store, string token) =>
+        ReadAsync(token) is { IsCompletedSuccessfully: true } read ? read.Result?.User : null;
+
+    public void MarkUsed(ConcurrentStore store, string token)
+    {
+        // The expiry is part of the signed text.
+    }
 
     /// <summary>Creates a token for a user.</summary>
     /// <param name="user">The user, whose password has been verified.</param>
     /// <param name="revision">The auth revision at which the password was verified.</param>
     /// <param name="passwordStamp">Identifies the password.</param>
-    public string Issue(string user, ulong revision, ulong? passwordStamp = null)
+    public string Sign(string user, ulong revision, ulong? passwordStamp = null)
     {
         var claims = new Dictionary<string, object> { [UserClaim] = user, [RevisionClaim] = (long)revision };
         if (passwordStamp is { } stamp)
@@ -87,24 +131,6 @@ internal sealed class SignedTokens
 
     /// <summary>Returns the user that a token belongs to, or null if the token is invalid or has expired.</summary>
     public Task<AuthIdentity?> ReadAsync(string token) => ReadAsync(token, _validation);
-
-    /// <summary>Returns the caller of a stream of renewals, or null. Only the token of another issuer must not have expired.</summary>
-    public async Task<AuthIdentity?> ReadForRenewalAsync(string token, AuthState auth)
-    {
-        if (await ReadAsync(token, _timelessValidation) is { HasPasswordStamp: true } issued)
-        {
-            return issued;
-        }
-
-        // With a stamp, the stream outlasts the changes of other users.
-        var foreign = await ReadAsync(token);
-        if (foreign?.AuthRevision >= auth.Revision && auth.FindPasswordStamp(foreign.User) is { } stamp)
-        {
-            foreign.PasswordStamp = stamp;
-        }
-
-        return foreign;
-    }
 
     private async Task<AuthIdentity?> ReadAsync(string token, TokenValidationParameters validation)
     {
@@ -130,7 +156,7 @@ internal sealed class SignedTokens
     {
         try
         {
-            Issue("", 0);
+            Sign("", 0);
         }
         catch (Exception error)
             when (error is ArgumentException or NotSupportedException or InvalidOperationException or CryptographicException)
@@ -206,6 +232,3 @@ internal sealed class SignedTokens
         return key;
     }
 }
-
-/// <summary>Holds the JWT service, which is null if the server uses simple tokens.</summary>
-internal sealed record TokenSigning(SignedTokens? Signed);

@@ -58,7 +58,6 @@ internal sealed class RunningMember : IAsyncDisposable
         Start = new StartProgress(
             node, new RestoreJump(node, Actions, time), () => IsWaitingForSpace || Space.IsFull, options, time, _logger);
         AccessChanges = new AccessChanges(node.Store);
-        EarlierTokens = new EarlierTokens(node);
         Corruption = new CorruptionCheck(node, Actions, Hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
     }
 
@@ -84,8 +83,6 @@ internal sealed class RunningMember : IAsyncDisposable
     public StartProgress Start { get; }
 
     public AccessChanges AccessChanges { get; }
-
-    public EarlierTokens EarlierTokens { get; }
 
     public BackgroundTaskRunner Tasks { get; }
 

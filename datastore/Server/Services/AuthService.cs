@@ -23,18 +23,14 @@ namespace Raft.Server.Services;
 /// so they are never logged, stored or sent to another member.
 /// </summary>
 internal sealed class AuthService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, PasswordHashing passwords, TokenSigning tokens, WriteGate writes,
-    Proposer proposer, TimeProvider time, ILogger<AuthService> logger)
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, PasswordHashing passwords, ITokens tokens, WriteGate writes,
+    Proposer proposer, ILogger<AuthService> logger)
     : Auth.AuthBase
 {
     private static readonly Status PasswordTooLong = new(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
 
-    private static readonly Status CannotIssue = new(StatusCode.Unknown, "auth: token signing attempted with verify-only key");
-
     /// <summary>A member that forms a new cluster gets a new store, with other users.</summary>
     private readonly ConditionalWeakTable<ConcurrentStore, KnownPasswords> _known = [];
-
-    private readonly SimpleTokens _simpleTokens = new(options.AuthTokenTtl, time);
 
     public override Task<AuthEnableResponse> AuthEnable(AuthEnableRequest request, ServerCallContext context) =>
         ChangeAsync<AuthEnableResponse>(
@@ -79,26 +75,18 @@ internal sealed class AuthService(
                 throw new RpcException(LimitErrors.TooManyCalls);
             }
 
-            if (tokens.Signed is { } signed)
+            var token = tokens.Issue(auth, request.Name);
+            if (token.Grant is null)
             {
-                return signed.CanIssue
-                    ? new() { Header = member.CompleteHeader(null), Token = signed.Issue(request.Name, auth.Revision, verified) }
-                    : throw new RpcException(CannotIssue);
-            }
-
-            var token = _simpleTokens.Issue(auth, request.Name);
-            var grant = new TokenGrant { User = request.Name, TokenHash = TokenTable.HashOf(token), AuthRevision = auth.Revision };
-            if (verified is { } stamp)
-            {
-                grant.PasswordStamp = stamp;
+                return new() { Header = member.CompleteHeader(null), Token = token.Text };
             }
 
             // If the revision is old, the password may have changed.
-            var result = await writes.ProposeAsync(member.Node, new Command { GrantToken = grant }, context.GetHttpContext());
+            var result = await writes.ProposeAsync(member.Node, new Command { GrantToken = token.Grant }, context.GetHttpContext());
             if (result.Error != AuthError.OldRevision)
             {
                 RpcErrors.ThrowIfError(result.Error);
-                return new() { Header = member.CompleteHeader(((AuthenticateResponse)result.Response!).Header), Token = token };
+                return new() { Header = member.CompleteHeader(((AuthenticateResponse)result.Response!).Header), Token = token.Text };
             }
         }
     }

@@ -72,7 +72,7 @@ internal sealed class StandbyService(MemberHost host, ServerOptions options, Pro
         {
             while (member.Node.Store.Standby.IsFrozen)
             {
-                await member.Node.RenewLeaseAsync(new());
+                await member.Node.ProbeRenewalsAsync();
                 await Task.Delay(PollInterval, time, cancellationToken);
             }
         }

@@ -113,7 +113,7 @@ internal sealed class SimulatedLeaseHolder(ClusterUnderTest cluster, int number,
         var request = new LeaseKeepAliveRequest { ID = _lease };
         Send(
             $"renew {_lease}",
-            async node => new CommandResult(await node.RenewLeaseAsync(request).ConfigureAwait(false), null),
+            async node => new CommandResult(await node.RenewLeaseAsync(request, renewer: new()).ConfigureAwait(false), null),
             result =>
             {
                 var ttl = ((LeaseKeepAliveResponse)result.Response!).TTL;

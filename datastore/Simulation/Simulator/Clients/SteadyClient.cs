@@ -30,7 +30,7 @@ internal sealed class SteadyClient(ClusterUnderTest cluster, SimulatedMember mem
         Array.Fill(_servedAt, cluster.Scheduler.Now);
         Repeat(0, WriteAsync);
         Repeat(1, static node => node.ReadBarrierAsync());
-        Repeat(2, static node => node.RenewLeaseAsync(new LeaseKeepAliveRequest { ID = 1 }));
+        Repeat(2, static node => node.RenewLeaseAsync(new LeaseKeepAliveRequest { ID = 1 }, renewer: new()));
     }
 
     private void Repeat<T>(int loop, Func<Node.Node, Task<T>> send) => member.After(random.Between(1, 300), () =>

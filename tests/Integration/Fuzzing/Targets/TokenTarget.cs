@@ -32,7 +32,10 @@ internal sealed class TokenTarget : IFuzzTarget
     public IEnumerable<(string Name, byte[] Input)> CreateSeeds()
     {
         foreach (var identity in Users)
-            yield return ($"signed-{identity.User}", [0, .. Encoding.ASCII.GetBytes(_signed.Value.Issue(identity.User, identity.AuthRevision))]);
+        {
+            var token = _signed.Value.Sign(identity.User, identity.AuthRevision);
+            yield return ($"signed-{identity.User}", [0, .. Encoding.ASCII.GetBytes(token)]);
+        }
 
         // A token without a signature.
         var none = Base64("""{"alg":"none","typ":"JWT"}""") + "." + Base64("""{"username":"root","revision":1}""") + ".";

@@ -111,7 +111,8 @@ public sealed class LeaseConfirmationTests
         return cluster;
     }
 
-    private static Task<LeaseKeepAliveResponse> Renew(TestMember member) => member.Node.RenewLeaseAsync(new() { ID = Lease });
+    private static Task<LeaseKeepAliveResponse> Renew(TestMember member) =>
+        member.Node.RenewLeaseAsync(new() { ID = Lease }, renewer: new());
 
     /// <summary>Completes a request, and returns the number of heartbeats that were sent for it.</summary>
     private static int CountHeartbeats<T>(TestCluster cluster, Func<Task<T>> send)

@@ -88,7 +88,7 @@ public sealed class LeaseHandoverTests
         switch (since)
         {
             case "a renewal":
-                _cluster.Complete(_cluster.Leader.Node.RenewLeaseAsync(new() { ID = 7 }));
+                _cluster.Complete(_cluster.Leader.Node.RenewLeaseAsync(new() { ID = 7 }, renewer: new()));
                 break;
             case "a new lease with the same ID":
                 _cluster.Complete(_cluster.Leader.Node.ProposeAsync(new() { LeaseRevoke = new() { ID = 7 } }));

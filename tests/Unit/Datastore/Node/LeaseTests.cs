@@ -275,7 +275,7 @@ public sealed class LeaseTests
         new Command { Put = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8("1"), Lease = lease } });
 
     private static Task<LeaseKeepAliveResponse> Renew(TestMember member, long id) =>
-        member.Node.RenewLeaseAsync(new LeaseKeepAliveRequest { ID = id });
+        member.Node.RenewLeaseAsync(new LeaseKeepAliveRequest { ID = id }, renewer: new());
 
     private static Task<LeaseTimeToLiveResponse> TimeToLive(TestMember member, long id) => member.Node.LeaseTimeToLiveAsync(id);
 

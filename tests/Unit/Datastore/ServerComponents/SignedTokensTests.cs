@@ -21,7 +21,7 @@ public sealed class SignedTokensTests : IDisposable
     public void A_short_secret_gives_standard_signatures_and_a_warning(int bits, int length, bool warns)
     {
         var tokens = Create($"HS{bits}", new string('s', length));
-        var parts = tokens.Issue("alice", revision: 1).Split('.');
+        var parts = tokens.Sign("alice", revision: 1).Split('.');
 
         var signed = Encoding.ASCII.GetBytes($"{parts[0]}.{parts[1]}");
         var expected = CryptographicOperations.HmacData(new($"SHA{bits}"), File.ReadAllBytes(_file), signed);
@@ -38,7 +38,7 @@ public sealed class SignedTokensTests : IDisposable
             File.WriteAllText(file, $"\uFEFFThe key for tokens\r\n\uFEFF{key.ExportPkcs8PrivateKeyPem()}");
             var tokens = new SignedTokens(new("ES256", file, file, TimeSpan.FromHours(1)), TimeProvider.System);
 
-            Assert.Equal("alice", (await tokens.ReadAsync(tokens.Issue("alice", 1)))?.User);
+            Assert.Equal("alice", (await tokens.ReadAsync(tokens.Sign("alice", 1)))?.User);
         }
         finally
         {
