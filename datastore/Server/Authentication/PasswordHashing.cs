@@ -42,6 +42,8 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
     {
     }
 
+    public static bool IsTooLong(string password) => Encoding.UTF8.GetByteCount(password) > PasswordBytesMax;
+
     /// <summary>
     /// Returns the base64-encoded bcrypt hash, which is the format used in etcd requests. Returns null if the password is too long.
     /// </summary>
@@ -49,7 +51,7 @@ internal sealed class PasswordHashing(int bcryptCost, Func<string, string, bool>
     /// <exception cref="Grpc.Core.RpcException">Too many hashes are pending.</exception>
     public async Task<string?> HashAsync(string password, Caller caller, CancellationToken cancellation)
     {
-        if (Encoding.UTF8.GetByteCount(password) > PasswordBytesMax)
+        if (IsTooLong(password))
         {
             return null;
         }

@@ -123,16 +123,19 @@ internal sealed class AuthService(
             new Command { AuthUserDelete = request }, context, static (response, header) => response.Header = header);
 
     /// <summary>
-    /// Changes a user's password. As in etcd, an empty password removes the password, which disables password login for the user.
+    /// Changes a user's password. As in etcd, a request without a password sets its hash, and an empty hash disables password login for the
+    /// user. Unlike in etcd, the current password changes nothing, so the user stays logged in.
     /// </summary>
     public override async Task<AuthUserChangePasswordResponse> UserChangePassword(
         AuthUserChangePasswordRequest request, ServerCallContext context)
     {
-        var hash = request.Password.Length == 0 ? "" : await HashAsync(request.Password, context);
-        request.Password = "";
-        request.HashedPassword = hash;
-        return await ChangeAsync<AuthUserChangePasswordResponse>(
-            new Command { AuthUserChangePassword = request }, context, static (response, header) => response.Header = header);
+        var member = host.Require();
+        if (await IsCurrentPasswordAsync(member, request, context))
+        {
+            return new() { Header = member.CompleteHeader(null) };
+        }
+
+        return await ChangePasswordAsync(request, permitsPassword: false, context);
     }
 
     /// <summary>Changes a user's password only if it differs, and returns whether it did.</summary>
@@ -140,22 +143,13 @@ internal sealed class AuthService(
     {
         var member = host.Require();
         var user = GetAuth(member).FindUser(name) ?? throw RpcErrors.Create(AuthError.UserNotFound);
-        var isCurrent = password.Length == 0 || user.PasswordHash.IsEmpty
-            ? password.Length == 0 && user.PasswordHash.IsEmpty
-            : await passwords.MatchesAsync(
-                password, user, GetKnownPasswords(member), Call.Of(context).Caller, login: null, context.CancellationToken);
-        if (isCurrent)
+        var request = new AuthUserChangePasswordRequest { Name = name, Password = password };
+        if (await IsCurrentPasswordAsync(member, request, context))
         {
             return false;
         }
 
-        var hash = password.Length == 0 ? "" : await HashAsync(password, context);
-        var command = new Command
-        {
-            AuthUserChangePassword = new() { Name = name, HashedPassword = hash },
-            PermitsPassword = user.NoPassword,
-        };
-        await ChangeAsync<AuthUserChangePasswordResponse>(command, context, static (response, header) => response.Header = header);
+        await ChangePasswordAsync(request, permitsPassword: user.NoPassword, context);
         return true;
     }
 
@@ -215,6 +209,52 @@ internal sealed class AuthService(
         var response = await proposer.ProposeAsync<TResponse>(member, command, context);
         complete(response, member.CompleteHeader(null));
         return response;
+    }
+
+    private async Task<AuthUserChangePasswordResponse> ChangePasswordAsync(
+        AuthUserChangePasswordRequest request, bool permitsPassword, ServerCallContext context)
+    {
+        if (request.Password.Length > 0)
+        {
+            request.HashedPassword = await HashAsync(request.Password, context);
+            request.Password = "";
+        }
+
+        var command = new Command { AuthUserChangePassword = request, PermitsPassword = permitsPassword };
+        return await ChangeAsync<AuthUserChangePasswordResponse>(command, context, static (response, header) => response.Header = header);
+    }
+
+    /// <summary>Whether the user already has the requested password. The result is linearizable.</summary>
+    /// <remarks>The <see cref="MethodTable"/> must have required the root role, or the duration would let anyone test passwords.</remarks>
+    private async Task<bool> IsCurrentPasswordAsync(RunningMember member, AuthUserChangePasswordRequest request, ServerCallContext context)
+    {
+        var user = GetAuth(member).FindUser(request.Name);
+        if (user is null || !await MatchesAsync(member, user, request, context))
+        {
+            return false;
+        }
+
+        // A hash can wait long for its turn. Meanwhile, the password may have changed, or the caller may have lost its access.
+        var (_, auth, identity) = await ReadAsync(context);
+        RpcErrors.ThrowIfError(auth.CheckRoot(identity));
+        return auth.FindUser(request.Name)?.PasswordHash == user.PasswordHash;
+    }
+
+    private async Task<bool> MatchesAsync(
+        RunningMember member, UserRecord user, AuthUserChangePasswordRequest request, ServerCallContext context)
+    {
+        if (request.Password.Length == 0)
+        {
+            return request.HashedPassword == user.PasswordHash.ToBase64();
+        }
+
+        if (user.PasswordHash.IsEmpty || PasswordHashing.IsTooLong(request.Password))
+        {
+            return false;
+        }
+
+        return await passwords.MatchesAsync(
+            request.Password, user, GetKnownPasswords(member), Call.Of(context).Caller, login: null, context.CancellationToken);
     }
 
     /// <summary>Returns the current users and roles, along with the caller's identity.</summary>

@@ -16,6 +16,9 @@ internal sealed class AuthRequests(RandomChoices random, KvRequests keys)
     private static readonly string[] Users = ["alice", "bob", "eve"];
     private static readonly string[] Roles = ["readers", "writers", "all"];
 
+    /// <summary>The passwords that the users may have at this point of the sequence.</summary>
+    private readonly HashSet<(string User, string Password)> _passwords = [.. Users.Select(user => (user, user))];
+
     /// <summary>Enables authentication, with two users that have permissions.</summary>
     public IEnumerable<CallStep> Setup() =>
     [
@@ -67,18 +70,20 @@ internal sealed class AuthRequests(RandomChoices random, KvRequests keys)
     private AuthUserAddRequest AddUser()
     {
         var user = User();
-        return new()
-        {
-            Name = user,
-            Password = PasswordFor(user),
-            Options = user != Root && random.Percent(20) ? new() { NoPassword = true } : null,
-        };
+        var password = PasswordFor(user);
+        var hasNoPassword = user != Root && random.Percent(20);
+        _passwords.Add((user, hasNoPassword ? "" : password));
+        return new() { Name = user, Password = password, Options = hasNoPassword ? new() { NoPassword = true } : null };
     }
 
-    private AuthUserChangePasswordRequest ChangePassword()
+    /// <summary>Logs in instead if the password may be the current one, because only etcd would treat that as a change.</summary>
+    private IMessage ChangePassword()
     {
         var user = User();
-        return new() { Name = user, Password = PasswordFor(user) };
+        var password = PasswordFor(user);
+        if (user == Root || !_passwords.Add((user, password)))
+            return new AuthenticateRequest { Name = user, Password = password };
+        return new AuthUserChangePasswordRequest { Name = user, Password = password };
     }
 
     /// <summary>Returns a password for a user. The root password never changes, because the cleanup after each sequence needs it.</summary>

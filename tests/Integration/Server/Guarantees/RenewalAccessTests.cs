@@ -75,6 +75,27 @@ public sealed class RenewalAccessTests
         Assert.EndsWith("log in again", await RenewAsync(stream, Held), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_member_logs_each_cause_of_refused_renewals_once_and_without_the_token()
+    {
+        await using var cluster = await StartAsync(size: 1);
+        var (member, reader) = (cluster.Members[0], await LogInAsync(cluster, "reader"));
+        Metadata[] callers = [[], [], [new("token", "made.up")], [], reader, reader];
+
+        foreach (var caller in callers)
+            await RenewOnceAsync(cluster, member, caller, Held);
+        await member.Process!.TerminateAsync();
+
+        var log = member.Process.Output;
+        Assert.Collection(
+            log.Split('\n').Where(line => line.Contains("Refused to renew the lease 0000000000000001", StringComparison.Ordinal)),
+            line => Assert.Contains("for 127.0.0.1: the stream has neither a token nor", line, StringComparison.Ordinal),
+            line => Assert.Contains("for 127.0.0.1: the token is invalid", line, StringComparison.Ordinal),
+            line => Assert.Matches("for user reader at 127.0.0.1: .* may not write all keys", line));
+        Assert.DoesNotContain("made.up", log, StringComparison.Ordinal);
+        Assert.DoesNotContain(reader.GetValue("token")!, log, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -410,11 +410,11 @@ public sealed class AuthTests
 
         await GetAuth(cluster, member).UserAddAsync(new() { Name = "alice", Password = "pw" }, root);
         await GetKv(cluster, member).PutAsync(Put("a"), root);
-        await GetAuth(cluster, member).UserChangePasswordAsync(new() { Name = "root", Password = "root" }, root);
+        await GetAuth(cluster, member).UserChangePasswordAsync(new() { Name = "root", Password = "new" }, root);
         await AssertRejectedAsync(
             StatusCode.InvalidArgument, "etcdserver: revision of auth store is old",
             GetKv(cluster, member).PutAsync(Put("a"), root).ResponseAsync);
-        root = await TokenAsync(cluster, member, "root", "root");
+        root = await TokenAsync(cluster, member, "root", "new");
         await GetKv(cluster, member).PutAsync(Put("a"), root);
     }
 

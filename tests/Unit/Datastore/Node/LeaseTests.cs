@@ -2,6 +2,7 @@
 
 using Google.Protobuf;
 using Raft.KeyValue;
+using Raft.KeyValue.Auth;
 using Raft.Node.Tests.Fakes;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
@@ -58,6 +59,31 @@ public sealed class LeaseTests
         cluster.Tick(2);
 
         Assert.Equal(60, cluster.Complete(Renew(cluster.Leader, 7)).TTL);
+    }
+
+    [Fact]
+    public void The_leader_takes_a_forwarded_renewal_without_a_caller_for_an_anonymous_one()
+    {
+        var cluster = new TestCluster().Elect();
+        Grant(cluster, 7, ttl: 60);
+        EnableAuthentication(cluster);
+
+        var renewal = cluster.Leader.Node.HandleForwardedAsync(new() { LeaseKeepAlive = new() { ID = 7 } });
+
+        var rejection = Assert.Throws<CommandRejectedException>(() => cluster.Complete(renewal));
+        Assert.Equal(AuthError.UserEmpty, rejection.Error);
+    }
+
+    [Fact]
+    public void A_probe_of_renewals_needs_no_user()
+    {
+        var cluster = new TestCluster().Elect();
+        EnableAuthentication(cluster);
+
+        var probe = cluster.Follower.Node.ProbeRenewalsAsync();
+        cluster.TickUntil(() => probe.IsCompleted);
+
+        Assert.Null(probe.Exception);
     }
 
     [Fact]
@@ -278,6 +304,15 @@ public sealed class LeaseTests
         member.Node.RenewLeaseAsync(new LeaseKeepAliveRequest { ID = id }, renewer: new());
 
     private static Task<LeaseTimeToLiveResponse> TimeToLive(TestMember member, long id) => member.Node.LeaseTimeToLiveAsync(id);
+
+    private static void EnableAuthentication(TestCluster cluster)
+    {
+        var node = cluster.Leader.Node;
+        cluster.Complete(node.ProposeAsync(new Command { AuthUserAdd = new() { Name = "root" } }));
+        cluster.Complete(node.ProposeAsync(new Command { AuthUserGrantRole = new() { User = "root", Role = "root" } }));
+        cluster.Complete(node.ProposeAsync(new Command { AuthEnable = new() }));
+        Assert.True(node.Store.Auth.IsEnabled);
+    }
 
     private static void GrantLargeLease(TestCluster cluster, long lease, long ttl) =>
         GrantWithKeys(cluster, lease, ttl, LargeLeaseBatches * KeysPerBatch);
