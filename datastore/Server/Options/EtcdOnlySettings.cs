@@ -14,7 +14,7 @@ internal static class EtcdOnlySettings
         .. Rejected(
             "members are not discovered; list them in --initial-cluster", off: "",
             "discovery", "discovery-srv", "discovery-token", "discovery-endpoints"),
-        .. Rejected("the v2 proxy is not served; connect to the members, or use etcd's grpc-proxy", off: "off", "proxy"),
+        .. Rejected("the v2 proxy is not served; connect to the members, or use a load balancer", off: "off", "proxy"),
         .. Rejected("the v2 API is not served; use the v3 API or its JSON gateway", off: "", "enable-v2v3"),
         .. Rejected("use logrotate or the journal; a renamed log file is created again", off: "false", "enable-log-rotation"),
         .. Rejected("etcd has removed it; use --trusted-ca-file and --peer-trusted-ca-file", off: "", "ca-file", "peer-ca-file"),

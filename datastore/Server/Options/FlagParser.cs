@@ -48,8 +48,10 @@ internal sealed class FlagParser
 
     private string? Read(string argument, Queue<string> rest)
     {
-        if (argument is "gateway" or "grpc-proxy")
-            return $"there is no command '{argument}'; etcd's own {argument} can connect to this server";
+        if (argument is "gateway")
+            return "there is no command 'gateway'; etcd's own gateway can connect to this server";
+        if (argument is "grpc-proxy")
+            return "there is no command 'grpc-proxy'; etcd's own can connect to this server, but renews no leases with authentication";
         if (argument is not ['-', _, ..])
             return $"unexpected argument '{argument}': expected --flag=value, or the command put, get, history, tenants or snapshot";
 
