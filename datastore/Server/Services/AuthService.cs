@@ -23,18 +23,14 @@ namespace Raft.Server.Services;
 /// so they are never logged, stored or sent to another member.
 /// </summary>
 internal sealed class AuthService(
-    MemberHost host, ServerOptions options, CallerAuthenticator callers, PasswordHashing passwords, TokenSigning tokens, WriteGate writes,
-    Proposer proposer, TimeProvider time, ILogger<AuthService> logger)
+    MemberHost host, ServerOptions options, CallerAuthenticator callers, PasswordHashing passwords, ITokens tokens, WriteGate writes,
+    Proposer proposer, ILogger<AuthService> logger)
     : Auth.AuthBase
 {
     private static readonly Status PasswordTooLong = new(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
 
-    private static readonly Status CannotIssue = new(StatusCode.Unknown, "auth: token signing attempted with verify-only key");
-
     /// <summary>A member that forms a new cluster gets a new store, with other users.</summary>
     private readonly ConditionalWeakTable<ConcurrentStore, KnownPasswords> _known = [];
-
-    private readonly SimpleTokens _simpleTokens = new(options.AuthTokenTtl, time);
 
     public override Task<AuthEnableResponse> AuthEnable(AuthEnableRequest request, ServerCallContext context) =>
         ChangeAsync<AuthEnableResponse>(
@@ -79,26 +75,18 @@ internal sealed class AuthService(
                 throw new RpcException(LimitErrors.TooManyCalls);
             }
 
-            if (tokens.Signed is { } signed)
+            var token = tokens.Issue(auth, request.Name);
+            if (token.Grant is null)
             {
-                return signed.CanIssue
-                    ? new() { Header = member.CompleteHeader(null), Token = signed.Issue(request.Name, auth.Revision, verified) }
-                    : throw new RpcException(CannotIssue);
-            }
-
-            var token = _simpleTokens.Issue(auth, request.Name);
-            var grant = new TokenGrant { User = request.Name, TokenHash = TokenTable.HashOf(token), AuthRevision = auth.Revision };
-            if (verified is { } stamp)
-            {
-                grant.PasswordStamp = stamp;
+                return new() { Header = member.CompleteHeader(null), Token = token.Text };
             }
 
             // If the revision is old, the password may have changed.
-            var result = await writes.ProposeAsync(member.Node, new Command { GrantToken = grant }, context.GetHttpContext());
+            var result = await writes.ProposeAsync(member.Node, new Command { GrantToken = token.Grant }, context.GetHttpContext());
             if (result.Error != AuthError.OldRevision)
             {
                 RpcErrors.ThrowIfError(result.Error);
-                return new() { Header = member.CompleteHeader(((AuthenticateResponse)result.Response!).Header), Token = token };
+                return new() { Header = member.CompleteHeader(((AuthenticateResponse)result.Response!).Header), Token = token.Text };
             }
         }
     }
@@ -135,16 +123,19 @@ internal sealed class AuthService(
             new Command { AuthUserDelete = request }, context, static (response, header) => response.Header = header);
 
     /// <summary>
-    /// Changes a user's password. As in etcd, an empty password removes the password, which disables password login for the user.
+    /// Changes a user's password. As in etcd, a request without a password sets its hash, and an empty hash disables password login for the
+    /// user. Unlike in etcd, the current password changes nothing, so the user stays logged in.
     /// </summary>
     public override async Task<AuthUserChangePasswordResponse> UserChangePassword(
         AuthUserChangePasswordRequest request, ServerCallContext context)
     {
-        var hash = request.Password.Length == 0 ? "" : await HashAsync(request.Password, context);
-        request.Password = "";
-        request.HashedPassword = hash;
-        return await ChangeAsync<AuthUserChangePasswordResponse>(
-            new Command { AuthUserChangePassword = request }, context, static (response, header) => response.Header = header);
+        var member = host.Require();
+        if (await IsCurrentPasswordAsync(member, request, context))
+        {
+            return new() { Header = member.CompleteHeader(null) };
+        }
+
+        return await ChangePasswordAsync(request, permitsPassword: false, context);
     }
 
     /// <summary>Changes a user's password only if it differs, and returns whether it did.</summary>
@@ -152,22 +143,13 @@ internal sealed class AuthService(
     {
         var member = host.Require();
         var user = GetAuth(member).FindUser(name) ?? throw RpcErrors.Create(AuthError.UserNotFound);
-        var isCurrent = password.Length == 0 || user.PasswordHash.IsEmpty
-            ? password.Length == 0 && user.PasswordHash.IsEmpty
-            : await passwords.MatchesAsync(
-                password, user, GetKnownPasswords(member), Call.Of(context).Caller, login: null, context.CancellationToken);
-        if (isCurrent)
+        var request = new AuthUserChangePasswordRequest { Name = name, Password = password };
+        if (await IsCurrentPasswordAsync(member, request, context))
         {
             return false;
         }
 
-        var hash = password.Length == 0 ? "" : await HashAsync(password, context);
-        var command = new Command
-        {
-            AuthUserChangePassword = new() { Name = name, HashedPassword = hash },
-            PermitsPassword = user.NoPassword,
-        };
-        await ChangeAsync<AuthUserChangePasswordResponse>(command, context, static (response, header) => response.Header = header);
+        await ChangePasswordAsync(request, permitsPassword: user.NoPassword, context);
         return true;
     }
 
@@ -227,6 +209,52 @@ internal sealed class AuthService(
         var response = await proposer.ProposeAsync<TResponse>(member, command, context);
         complete(response, member.CompleteHeader(null));
         return response;
+    }
+
+    private async Task<AuthUserChangePasswordResponse> ChangePasswordAsync(
+        AuthUserChangePasswordRequest request, bool permitsPassword, ServerCallContext context)
+    {
+        if (request.Password.Length > 0)
+        {
+            request.HashedPassword = await HashAsync(request.Password, context);
+            request.Password = "";
+        }
+
+        var command = new Command { AuthUserChangePassword = request, PermitsPassword = permitsPassword };
+        return await ChangeAsync<AuthUserChangePasswordResponse>(command, context, static (response, header) => response.Header = header);
+    }
+
+    /// <summary>Whether the user already has the requested password. The result is linearizable.</summary>
+    /// <remarks>The <see cref="MethodTable"/> must have required the root role, or the duration would let anyone test passwords.</remarks>
+    private async Task<bool> IsCurrentPasswordAsync(RunningMember member, AuthUserChangePasswordRequest request, ServerCallContext context)
+    {
+        var user = GetAuth(member).FindUser(request.Name);
+        if (user is null || !await MatchesAsync(member, user, request, context))
+        {
+            return false;
+        }
+
+        // A hash can wait long for its turn. Meanwhile, the password may have changed, or the caller may have lost its access.
+        var (_, auth, identity) = await ReadAsync(context);
+        RpcErrors.ThrowIfError(auth.CheckRoot(identity));
+        return auth.FindUser(request.Name)?.PasswordHash == user.PasswordHash;
+    }
+
+    private async Task<bool> MatchesAsync(
+        RunningMember member, UserRecord user, AuthUserChangePasswordRequest request, ServerCallContext context)
+    {
+        if (request.Password.Length == 0)
+        {
+            return request.HashedPassword == user.PasswordHash.ToBase64();
+        }
+
+        if (user.PasswordHash.IsEmpty || PasswordHashing.IsTooLong(request.Password))
+        {
+            return false;
+        }
+
+        return await passwords.MatchesAsync(
+            request.Password, user, GetKnownPasswords(member), Call.Of(context).Caller, login: null, context.CancellationToken);
     }
 
     /// <summary>Returns the current users and roles, along with the caller's identity.</summary>
