@@ -132,7 +132,7 @@ internal static partial class LogMessages
     [LoggerMessage(26, LogLevel.Warning, "Leadership transfer did not complete within {Timeout}; shutting down anyway")]
     public static partial void StoppingAsLeader(this ILogger logger, TimeSpan timeout);
 
-    [LoggerMessage(210, LogLevel.Error,
+    [LoggerMessage(211, LogLevel.Error,
         "The stop is still {Step} after {Limit}; ending the process as soon as the store is saved. Check the disk. If it is healthy, "
         + "please report this message")]
     public static partial void StopHangs(this ILogger logger, string step, TimeSpan limit);
