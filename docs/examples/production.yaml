@@ -6,7 +6,7 @@ metadata:
 spec:
   replicas: 3
   image: registry.example.com/team/raft-datastore
-  version: "0.9.0"
+  version: "0.10.0"
   resources:
     requests: {cpu: 2, memory: 2Gi}
     limits: {memory: 2Gi}

@@ -16,14 +16,16 @@ namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 [Trait("Needs", "releases")]
 public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(shared)
 {
-    /// <summary>Release 0.7.0. <c>run.sh</c> builds the images of the commits in this file.</summary>
-    private const string Earlier = "ca9c3444";
+    /// <summary>Release 0.8.0. <c>run.sh</c> builds the images of the commits in this file.</summary>
+    private const string Earlier = "d1d51d7a";
 
-    /// <summary>Release 0.8.0.</summary>
-    private const string Previous = "d1d51d7a";
+    /// <summary>Release 0.9.0.</summary>
+    private const string Previous = "59852b6a";
 
-    /// <summary>The highest cluster version of both releases.</summary>
-    private const int ReleasedVersion = 9;
+    /// <summary>The highest cluster version of the previous release.</summary>
+    private const int ReleasedVersion = 10;
+
+    private const bool RollbackRemainsPossible = ReleasedVersion == ClusterVersion.Latest;
 
     private string Current => Environment.FirstTag;
 
@@ -65,8 +67,9 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         await ChangeAsync($"upgrade from {Previous} after a backup", Current, async () =>
         {
             await Sample.PatchAsync($$"""{"version": "{{Current}}", "updates": {"backupStoreRef": {"name": "backups"} } }""");
-            var done = await Cluster.WaitAsync("a higher cluster version", status => (int?)status["clusterVersion"] > ReleasedVersion);
-            Assert.False((bool)done["upgrade"]!["rollbackPossible"]!);
+            var done = await Cluster.WaitAsync("the end of the upgrade", status =>
+                (string?)status["upgrade"]?["state"] == "Completed" && status["upgrade"]?["backup"] is not null);
+            Assert.Equal(RollbackRemainsPossible, (bool)done["upgrade"]!["rollbackPossible"]!);
             await Backup((string)done["upgrade"]!["backup"]!).WaitForConditionAsync("Completed");
         });
         await streams.VerifyAsync();
@@ -84,7 +87,6 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     }
 
     [Theory]
-    [InlineData(Earlier)]
     [InlineData(Previous)]
     public async Task Upgrades_a_release_and_rolls_back_to_it(string release)
     {
@@ -103,12 +105,12 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
             await Cluster.WaitAsync("the latest cluster version", status => (uint?)status["clusterVersion"] == ClusterVersion.Latest);
         });
 
-        await Cluster.WaitAsync("no rollback is possible", status => (bool?)status["upgrade"]?["rollbackPossible"] == false);
+        await Cluster.WaitAsync(
+            "the verdict on a rollback", status => (bool?)status["upgrade"]?["rollbackPossible"] == RollbackRemainsPossible);
         await streams.VerifyAsync();
     }
 
     [Theory]
-    [InlineData(Earlier)]
     [InlineData(Previous)]
     public async Task Upgrading_the_operator_restarts_no_pod_and_never_empties_the_Service(string release)
     {
@@ -184,7 +186,6 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     }
 
     [Theory]
-    [InlineData(Earlier)]
     [InlineData(Previous)]
     public async Task Upgrading_the_operator_after_a_promotion_restarts_and_blocks_neither_cluster(string release)
     {

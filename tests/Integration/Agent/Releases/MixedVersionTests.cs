@@ -27,6 +27,7 @@ public sealed class MixedVersionTests
     [InlineData(Release.Seventh)]
     [InlineData(Release.Eighth)]
     [InlineData(Release.Ninth)]
+    [InlineData(Release.Tenth)]
     public async Task Each_release_has_a_fixture(string commit)
     {
         var release = new Release(commit);

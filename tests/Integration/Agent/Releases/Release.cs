@@ -19,6 +19,7 @@ internal sealed record Release(string Commit)
     public const string Seventh = "8a455e0d";
     public const string Eighth = "ca9c3444";
     public const string Ninth = "d1d51d7a";
+    public const string Tenth = "59852b6a";
 
     public ServerProgram Server => ServerProgram.Raft with { Path = FindProgram("Server") };
 

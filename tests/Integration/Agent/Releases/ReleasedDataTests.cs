@@ -41,6 +41,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Eighth, "killed")]
     [InlineData(Release.Ninth, "stopped")]
     [InlineData(Release.Ninth, "killed")]
+    [InlineData(Release.Tenth, "stopped")]
+    [InlineData(Release.Tenth, "killed")]
     public async Task Opens_a_data_directory(string release, string directory)
     {
         UseDirectory(release, directory);
@@ -63,6 +65,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Eighth, "frozen")]
     [InlineData(Release.Ninth, "standby")]
     [InlineData(Release.Ninth, "frozen")]
+    [InlineData(Release.Tenth, "standby")]
+    [InlineData(Release.Tenth, "frozen")]
     public async Task A_standby_and_a_frozen_source_reject_writes_until_they_are_forced_to_serve(string release, string directory)
     {
         UseDirectory(release, directory);
@@ -138,6 +142,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Seventh)]
     [InlineData(Release.Eighth)]
     [InlineData(Release.Ninth)]
+    [InlineData(Release.Tenth)]
     public async Task Restores_a_snapshot(string release)
     {
         new Release(release).ExtractFixture(_cluster.Folder);
@@ -169,6 +174,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [InlineData(Release.Eighth, "encrypted")]
     [InlineData(Release.Ninth, "plain")]
     [InlineData(Release.Ninth, "encrypted")]
+    [InlineData(Release.Tenth, "plain")]
+    [InlineData(Release.Tenth, "encrypted")]
     public async Task Verifies_and_restores_a_backup_with_its_archived_log(string release, string name)
     {
         new Release(release).ExtractFixture(_cluster.Folder);

@@ -24,6 +24,7 @@ public sealed partial class ReleasedSalvageTests : IAsyncDisposable
     [InlineData(Release.Seventh)]
     [InlineData(Release.Eighth)]
     [InlineData(Release.Ninth)]
+    [InlineData(Release.Tenth)]
     public async Task Salvages_all_data_of_a_release(string release)
     {
         new Release(release).ExtractFixture(_cluster.Folder);
