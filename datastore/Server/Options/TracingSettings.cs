@@ -23,8 +23,7 @@ internal sealed record TracingSettings
     public static IReadOnlyList<Setting> All { get; } =
     [
         Create(
-            "enable-distributed-tracing", "false",
-            "Send traces of sampled calls to an OpenTelemetry collector. An invalid value in a flag for traces only causes a warning.",
+            "enable-distributed-tracing", "false", "Send traces of sampled calls to an OpenTelemetry collector.",
             (t, v) => t with { IsEnabled = SettingValues.Flag(v) }),
         Create(
             "distributed-tracing-address", "localhost:4317", "The collector's address for OTLP over gRPC: HOST:PORT, or an https URL.",
@@ -39,19 +38,8 @@ internal sealed record TracingSettings
             (t, v) => t with { Rate = (int)SettingValues.Number(v, 0, RateMax) }),
     ];
 
-    /// <summary>An invalid value only causes a warning, because released versions have accepted any value.</summary>
     private static Setting Create(string name, string initial, string description, Func<TracingSettings, string, TracingSettings> apply) =>
-        new(name, initial, description, (options, value) =>
-        {
-            try
-            {
-                return options with { Tracing = apply(options.Tracing, value) };
-            }
-            catch (SettingException problem)
-            {
-                return options.WithNotice($"--{name} is ignored: {problem.Message}");
-            }
-        })
+        new(name, initial, description, (options, value) => options with { Tracing = apply(options.Tracing, value) })
         {
             Aliases = [$"experimental-{name}"],
         };

@@ -74,12 +74,20 @@ public sealed class TraceTests
         Assert.Equal(0, await cluster.Members[0].Process!.TerminateAsync());
     }
 
-    [Fact]
-    public async Task A_value_that_released_versions_ignored_only_causes_a_warning()
+    [Theory]
+    [InlineData("--distributed-tracing-sampling-rate=0.5", "sampling-rate.*invalid number")]
+    [InlineData("--distributed-tracing-sampling-rate=1000001", "sampling-rate.*1000000")]
+    [InlineData("--enable-distributed-tracing=perhaps", "enable-distributed-tracing.*true or false")]
+    [InlineData("--distributed-tracing-address=ftp://localhost:1", "tracing-address.*expected http")]
+    public async Task An_invalid_value_keeps_the_member_from_starting(string flag, string message)
     {
-        await using var cluster = await LocalCluster.StartAsync(size: 1, "--distributed-tracing-sampling-rate=0.5");
+        await using var cluster = new LocalCluster(ServerProgram.Raft.With(flag), size: 1);
+        var member = cluster.Members[0];
 
-        await Until.TrueAsync("it warns", () => cluster.Members[0].Process!.Output.Contains("sampling-rate is ignored: invalid number"));
+        cluster.Start(member);
+
+        Assert.Equal(64, await member.Process!.WaitForExitAsync());
+        Assert.Matches(message, member.Process.Output);
     }
 
     [Fact]
