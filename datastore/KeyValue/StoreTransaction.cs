@@ -262,7 +262,7 @@ public sealed class StoreTransaction
 
         // The other cluster may have reached later revisions, so clients must reload, as after a restore.
         if (change.HasForceAtRevision)
-            JumpTo(change.ForcedRevision > 0 ? change.ForcedRevision : Revision + Protocol.RevisionJump.Margin);
+            JumpTo(change.ForcedRevision > 0 ? change.ForcedRevision : Revision + FormerVersions.ForcedPromotionBump);
         if (change.Skip is { } skip)
             JumpTo(skip.To);
         return new StandbyStatus();

@@ -11,13 +11,13 @@ namespace Raft.Protocol;
 public static class ClusterVersion
 {
     /// <summary>The lowest version at which a member runs. New and restored clusters start at it.</summary>
-    public const uint Oldest = 9;
+    public const uint Oldest = 10;
+
+    /// <summary>The lowest version with which the agent and the operator work. The previous release starts its clusters at it.</summary>
+    public const uint OldestManaged = 9;
 
     /// <summary>The first version in which all members check renewals, and issue tokens that can be verified without a table.</summary>
     public const uint CheckedRenewals = 10;
-
-    /// <summary>The first version in which a raise can expect a revision, a standby follows it, and a forced promotion jumps.</summary>
-    public const uint RevisionJumps = 10;
 
     /// <summary>The highest version that this software supports.</summary>
     public const uint Latest = 10;
@@ -26,7 +26,6 @@ public static class ClusterVersion
     public static uint RequiredBy(Command command) => command switch
     {
         { RaiseClusterVersion: { } raise } => raise.Version,
-        { RaiseRevision.ExpectedRevision: not 0 } or { Standby: { Skip: not null } or { ForcedRevision: not 0 } } => RevisionJumps,
         _ => Oldest,
     };
 }

@@ -33,9 +33,6 @@ public sealed class DirectoryReplacement : IDisposable
     /// <summary>The directory in which the caller creates the store, with the same layout as in a data directory.</summary>
     public string Location => Path.Combine(_root, Name);
 
-    /// <summary>The cluster version that software must support to open the new contents.</summary>
-    public uint ClusterVersion { get; set; } = Protocol.ClusterVersion.Oldest;
-
     /// <summary>Removes the former store, or an unfinished new one. The next replacement removes what this leaves.</summary>
     public void Dispose()
     {
@@ -49,7 +46,7 @@ public sealed class DirectoryReplacement : IDisposable
     {
         NativeFile.Calls.SyncDirectory(Location);
         NativeFile.Calls.SyncDirectory(_root);
-        IdentityFile.Write(new RealDisk(Location), _identity, ClusterVersion);
+        IdentityFile.Write(new RealDisk(Location), _identity);
     }
 
     /// <summary>Moves a committed replacement into place. Resumes where an interrupted call left off.</summary>

@@ -116,7 +116,7 @@ internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comp
             return stall;
         var state = await _source.ReadAsync(status, stop);
         if (!state.CanBeFrozen)
-            return $"the source must be upgraded to cluster version {ClusterVersion.Oldest} first";
+            return $"the source must be upgraded to cluster version {ClusterVersion.OldestManaged} first";
         if (await _freeze.ListAlarmsAsync(status, state, stop) is [var alarm, ..])
             return $"the source has the alarm {alarm.Alarm.ToString().ToUpperInvariant()}, or is frozen by another standby";
         if (!_findings.Report.IsCompared || !(_findings.GetLag(status.Header.Revision) < LagMax))

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Client.Reading;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
@@ -15,7 +14,7 @@ internal sealed class RaiseFollower(SourceCluster source, StandbyCluster standby
     public async Task<StandbyStatus?> TrySkipAsync(StandbyStatus status, CancellationToken stop)
     {
         var from = status.Header.Revision;
-        if (status.ClusterVersion < ClusterVersion.RevisionJumps || status.State.StagedChanges > 0)
+        if (status.State.StagedChanges > 0)
             return null;
         if ((await source.ReadAsync(status, stop)).Own?.CompactedRevision is not { } to || to <= from)
             return null;

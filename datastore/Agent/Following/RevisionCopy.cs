@@ -46,8 +46,7 @@ internal sealed class RevisionCopy(SourceCluster source, StandbyCluster standby,
             }
             catch (HistoryCompactedException error)
             {
-                // The cluster version may have risen since the last change.
-                status = await new RaiseFollower(source, standby).TrySkipAsync(await standby.ReadAsync(stop), stop)
+                status = await new RaiseFollower(source, standby).TrySkipAsync(status, stop)
                     ?? throw new StallException($"{error.Message}; create a new standby, and keep more history in the source");
             }
             catch (RpcException error) when (error.StatusCode == StatusCode.FailedPrecondition)

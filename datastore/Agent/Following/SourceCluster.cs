@@ -17,8 +17,8 @@ internal sealed record SourceState(ResponseHeader Header, bool IsEtcd, StandbySt
 {
     public long Revision => Header.Revision;
 
-    /// <summary>A source below the oldest supported cluster version could ignore a freeze, or have it lifted by its operator.</summary>
-    public bool CanBeFrozen => IsEtcd || Own?.ClusterVersion >= ClusterVersion.Oldest;
+    /// <summary>A source below the oldest managed cluster version could ignore a freeze, or have it lifted by its operator.</summary>
+    public bool CanBeFrozen => IsEtcd || Own?.ClusterVersion >= ClusterVersion.OldestManaged;
 
     /// <summary>Requires that this is the cluster whose history the standby has.</summary>
     /// <param name="standby">A status from before the read.</param>

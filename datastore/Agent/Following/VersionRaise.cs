@@ -10,7 +10,7 @@ namespace Raft.Agent.Following;
 
 /// <summary>
 /// Raises the cluster version of a standby without Kubernetes, as the operator would. Members that await their identity do not
-/// raise it themselves, and the standby needs the latest version to follow a raise of its source's revision.
+/// raise it themselves.
 /// </summary>
 /// <param name="peers">The peer ports of all members.</param>
 internal sealed class VersionRaise(MemberAccess peers, StandbyCluster standby)

@@ -3,7 +3,6 @@
 using Raft.Agent.Layout;
 using Raft.Agent.Members;
 using Raft.AgentApi;
-using Raft.Protocol;
 using Raft.Protocol.V1;
 
 namespace Raft.Agent.Restoring;
@@ -17,16 +16,15 @@ internal sealed class ClusterRestorer(
     /// <summary>Many stores truncate modification times.</summary>
     private static readonly TimeSpan StoredTimePrecision = TimeSpan.FromSeconds(1);
 
+    private static readonly Version FirstReleaseWithJumps = new(0, 9, 0);
+
     private readonly RestoreChoices _choices = new(task);
 
     /// <returns>An empty result if an earlier attempt has already initialized the member.</returns>
     public async Task<AgentResult> RunAsync(CancellationToken cancellationToken)
     {
         if (task.SnapshotFile is { } file)
-        {
-            return await RestoreAsync(
-                (name, _) => new FileRestore(file, task.BumpRevision, name, report, cancellationToken), cancellationToken);
-        }
+            return await RestoreAsync(name => new FileRestore(file, task.BumpRevision, name, report, cancellationToken), cancellationToken);
 
         if (task.Member.Endpoints is not [var endpoint])
             throw new AgentException(AgentFailureReason.InvalidTask, "A restore must name exactly one member.");
@@ -47,20 +45,30 @@ internal sealed class ClusterRestorer(
             return new() { StartedEmpty = true };
         }
 
+        RequireJumps(identity);
         var ids = (task.ClusterId, task.MemberId);
-        return await RestoreAsync(
-            (name, revision) => new RestoreCall(member, ids, CreateEnd(revision), name, report, cancellationToken), cancellationToken);
+        return await RestoreAsync(name => new RestoreCall(member, ids, CreateEnd(), name, report, cancellationToken), cancellationToken);
     }
 
     /// <summary>Starts an attempt to restore the named object.</summary>
-    /// <param name="revision">The object's revision, or 0 if it is unknown.</param>
-    private delegate IRestoreAttempt Begin(string name, long revision);
+    private delegate IRestoreAttempt Begin(string name);
 
-    /// <remarks>A member that does not know jumps adds the bump to the revision after the replay, which only leads further.</remarks>
-    private RestoreEnd CreateEnd(long revision) => new()
+    /// <summary>An earlier member would ignore the jump, and use revisions twice. An empty member reports only its release.</summary>
+    private void RequireJumps(IdentityResponse member)
+    {
+        if (task.BumpRevision is null && Version.TryParse(member.Version, out var release) && release < FirstReleaseWithJumps)
+        {
+            throw new AgentException(
+                AgentFailureReason.InvalidTask,
+                $"The member runs release {release}, which cannot make the revision jump. Restore into members of {FirstReleaseWithJumps} "
+                + "or later.");
+        }
+    }
+
+    private RestoreEnd CreateEnd() => new()
     {
         Jumps = task.BumpRevision is null,
-        RevisionBump = task.BumpRevision ?? RevisionJump.BumpOf(revision, DateTimeOffset.UtcNow),
+        RevisionBump = task.BumpRevision ?? 0,
         RootUser = task.RootUser ?? "",
         KeepsStandby = task.KeepsStandby == true,
     };
@@ -178,7 +186,7 @@ internal sealed class ClusterRestorer(
         var (folder, manifest) = (new BackupFolder(repository, plan.Backup.Location), plan.Backup.Manifest);
         logger.LogInformation("Restoring {Uri} with the target {Target}", folder.Uri, plan.Target);
         await using var snapshot = await folder.OpenSnapshotAsync(manifest.Data, cancellationToken);
-        using var call = begin(folder.GetName(manifest.Data), manifest.Revision);
+        using var call = begin(folder.GetName(manifest.Data));
         var start = new RestoreStart
         {
             SnapshotBytes = manifest.Data.Bytes,
@@ -204,7 +212,7 @@ internal sealed class ClusterRestorer(
     private async Task<RestoreResult?> ImportAsync(Begin begin, string name, CancellationToken cancellationToken)
     {
         await using var snapshot = await repository.Store.OpenReadAsync(name, cancellationToken);
-        using var call = begin(name, revision: 0);
+        using var call = begin(name);
         await call.SendSnapshotAsync(new() { Format = RestoreStart.Types.Format.Etcd, SnapshotBytes = snapshot.Length }, snapshot);
         return ToResult(repository.Store.GetUri(name), await call.CompleteAsync());
     }

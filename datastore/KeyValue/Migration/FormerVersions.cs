@@ -19,4 +19,7 @@ public static class FormerVersions
 
     /// <summary>The first version in which the files of the store can contain range deletions.</summary>
     public const uint RangeDeletions = 9;
+
+    /// <summary>The bump of a forced promotion whose entry names no revision, as before version 10. It must never change.</summary>
+    public const long ForcedPromotionBump = 1_000_000_000;
 }

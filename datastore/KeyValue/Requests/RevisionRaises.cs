@@ -6,7 +6,7 @@ using Raft.Protocol.V1;
 namespace Raft.KeyValue.Requests;
 
 /// <summary>The conditions for raising the revision.</summary>
-public static class RevisionRaises
+internal static class RevisionRaises
 {
     /// <summary>Returns the error, or null. A repetition of a successful raise passes, and has no effect.</summary>
     public static StoreError? Check(RaiseRevisionRequest request, long current)

@@ -32,8 +32,9 @@ internal sealed class OwnActions(Node.Node node, AuditLog audit)
 
     public async Task RaiseClusterVersionAsync(CancellationToken stop)
     {
-        var earlier = node.ClusterVersion;
-        if (await node.RaiseClusterVersionAsync(stop).WaitAsync(stop) is var version && version > earlier)
+        var (earlier, wasMigrating) = (node.ClusterVersion, node.IsMigrating);
+        var version = await node.RaiseClusterVersionAsync(stop).WaitAsync(stop);
+        if (version > earlier || (wasMigrating && !node.IsMigrating))
         {
             var response = new RaiseClusterVersionResponse { Version = version };
             audit.Add(new(AuditClass.Administration, "Member/RaiseClusterVersion") { Response = response });

@@ -41,7 +41,7 @@ internal static class BootstrapCheck
         var responses = await MemberDiscovery.QueryAllAsync(urls, peers, cancellation);
         if (await olderPeer is { } older)
         {
-            // The initial state of that member has an earlier format, so the same entries would give the two different data.
+            // The initial state of that member has an earlier version, so the same entries could give the two different data.
             throw new CannotStartException(
                 $"This member cannot form the cluster, because {older}. Start it with the release of that member, and upgrade afterwards.");
         }
@@ -53,6 +53,19 @@ internal static class BootstrapCheck
                 var source = others.First(other => other.PeerUrl == url).Name;
                 throw LostData.CreateError(identity, options, problem, $"member {source} at {url}");
             }
+        }
+    }
+
+    /// <summary>Checks the cluster that this member joins. A member that is joining too may not know the version yet.</summary>
+    /// <exception cref="CannotStartException">The cluster runs below the oldest supported cluster version.</exception>
+    public static async Task EnsureSupportedVersionAsync(ClusterMembers cluster, PeerOptions peers, CancellationToken cancellation)
+    {
+        var voters = cluster.Members.Where(member => !member.IsLearner && member.Name.Length > 0);
+        var urls = voters.SelectMany(voter => voter.PeerURLs).ToList();
+        if (await OlderPeers.FindAsync(cluster.ClusterId, urls, peers, cancellation) is { } older)
+        {
+            throw new CannotStartException(
+                $"This member cannot join the cluster, because {older}. Start it with the release of that member, or {OlderPeers.Remedy}.");
         }
     }
 

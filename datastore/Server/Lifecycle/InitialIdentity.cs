@@ -64,6 +64,7 @@ internal static class InitialIdentity
                 ?? throw new CannotStartException(
                     $"The cluster has no member with the peer URL {string.Join(',', ownUrls)}. Add it first: etcdctl member add "
                     + $"{options.Name} --peer-urls={string.Join(',', ownUrls)}");
+            await BootstrapCheck.EnsureSupportedVersionAsync(response, peers, cancellation);
             if (self.Name.Length > 0)
             {
                 await BootstrapCheck.EnsureNeverStartedAsync(self, response, options, peers, cancellation);

@@ -57,12 +57,12 @@ internal static class MemberTasks
             "Automatic compaction",
             stop => AutoCompaction.RunAsync(
                 options.AutoCompaction, new NodeCompactionTarget(node, member.Actions, directory), time, logger, stop));
-        if (options.RaisesClusterVersion)
-        {
-            tasks.StartPeriodic(
-                "Raising the cluster version",
-                stop => node.Status.IsLeader ? member.Actions.RaiseClusterVersionAsync(stop) : Task.CompletedTask);
-        }
+
+        // A migrated member already reports the oldest version, so no operator or agent would raise the version in its store.
+        tasks.StartPeriodic("Raising the cluster version", stop =>
+            node.Status.IsLeader && (options.RaisesClusterVersion || node.IsMigrating)
+                ? member.Actions.RaiseClusterVersionAsync(stop)
+                : Task.CompletedTask);
 
         if (options.CorruptCheckTime > TimeSpan.Zero)
         {

@@ -18,7 +18,9 @@ internal static class MigrationCheck
     /// <exception cref="CannotStartException">It may not. Nothing was changed.</exception>
     public static async Task RunAsync(DataDirectory directory, ServerOptions options, PeerOptions peers, CancellationToken cancellation)
     {
-        if (options.HoldClusterVersion)
+        // A hold keeps the way back open for the writes of a cluster. Unused data can be restored again instead.
+        var summary = ReadSummary(directory);
+        if (options.HoldClusterVersion && !summary.IsUnused)
         {
             throw Refuse(directory, "--hold-cluster-version is set", "remove the hold, stop all members");
         }
@@ -28,7 +30,7 @@ internal static class MigrationCheck
         [
             .. options.InitialCluster.Select(static member => member.PeerUrl),
             .. identity.InitialMembers.SelectMany(static member => member.PeerUrls),
-            .. ReadPeerUrls(directory),
+            .. summary.Members.SelectMany(static member => member.PeerURLs), // only these include the members that have joined later
         ];
         if (await OlderPeers.FindAsync(identity.ClusterId, [.. urls.Distinct()], peers, cancellation) is { } peer)
         {
@@ -36,30 +38,28 @@ internal static class MigrationCheck
         }
     }
 
-    /// <summary>The settings and the identity lack the members that have joined later.</summary>
-    private static List<string> ReadPeerUrls(DataDirectory directory)
+    private static DirectorySummary ReadSummary(DataDirectory directory)
     {
         try
         {
             using var remains = directory.Inspect();
-            return [.. KnownMembers.Read(remains.ReadStored, applied => ReadLog(remains, applied)).SelectMany(member => member.PeerURLs)];
+            return DirectorySummary.Read(remains.ReadStored, applied => ReadLog(remains, applied));
         }
         catch (IOException)
         {
-            return []; // the store has never been created, or the start reports its damage
+            return new([], IsUnused: false); // the store has never been created, or the start reports its damage
         }
     }
 
-    private static IEnumerable<LogEntry> ReadLog(DirectoryRemains remains, EntryId applied)
+    private static List<LogEntry> ReadLog(DirectoryRemains remains, EntryId applied)
     {
         var log = remains.OpenLog(applied);
         var committed = log.ReadCommitted(isOwner: static _ => true).ToList();
-        return committed.Concat(log.Uncommitted);
+        return [.. committed, .. log.Uncommitted];
     }
 
     private static CannotStartException Refuse(DataDirectory directory, string obstacle, string preparation) => new(
         $"The data directory '{directory.Path}' has cluster version {directory.ClusterVersion} and must be migrated to "
         + $"{ClusterVersion.Oldest}, but {obstacle}. Nothing was changed, so the previous release still opens it. To upgrade one member at "
-        + $"a time, first run 0.8.0 on all members, without a hold, until the cluster version is {ClusterVersion.Oldest}. To upgrade "
-        + $"directly, {preparation}, and start them with this release.");
+        + $"a time, {OlderPeers.Remedy}. To upgrade with downtime, {preparation}, and start them with this release.");
 }

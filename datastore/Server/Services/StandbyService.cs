@@ -57,12 +57,8 @@ internal sealed class StandbyService(MemberHost host, ServerOptions options, Pro
         RpcErrors.ThrowIfError(status.State.HasSourceAt(status.NowUnixMs) ? StandbyErrors.SourceRuns : null);
 
         var known = Math.Max(status.Header.Revision, status.State.IsStandby ? status.State.Report?.SourceRevision ?? 0 : 0);
-        var revision = RevisionJump.After(known, time.GetUtcNow());
-        var isOneEntry = status.ClusterVersion >= ClusterVersion.RevisionJumps;
-        request.ForcedRevision = isOneEntry ? revision : 0;
+        request.ForcedRevision = RevisionJump.After(known, time.GetUtcNow());
         await proposer.ProposeAsync<IMessage>(member, new() { Standby = request }, context);
-        if (!isOneEntry)
-            await member.Actions.RaiseRevisionAsync(revision);
     }
 
     /// <summary>The leader renews leases without waiting for its store, so it can learn of the freeze later than this member.</summary>

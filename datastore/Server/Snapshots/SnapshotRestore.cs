@@ -91,11 +91,6 @@ internal static class SnapshotRestore
             }
         }
 
-        if (revisionBump is null)
-        {
-            replacement.ClusterVersion = Protocol.ClusterVersion.RevisionJumps; // an earlier release would serve without the jump
-        }
-
         directory.Replace(replacement);
         return revision;
 

@@ -2,7 +2,6 @@
 
 using System.Globalization;
 using Raft.Consensus;
-using Raft.Protocol;
 using Raft.Simulation.Clients;
 using Raft.Simulation.Faults;
 using Raft.Simulation.Members;
@@ -126,7 +125,7 @@ internal sealed class SickMemberSimulator : ISimulator
         _scheduler.RunUntil(() =>
         {
             Verify(Now < WarmUpMillisecondsMax, $"the cluster has not started");
-            return _cluster.Members.All(static member => member.Node!.ClusterVersion == ClusterVersion.Latest);
+            return _cluster.Members.All(static member => member.Node!.ClusterVersion == MemberSoftware.NewVersion);
         });
         foreach (var client in _clients.Values)
             client.Begin();

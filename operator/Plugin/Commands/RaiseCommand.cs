@@ -9,7 +9,6 @@ using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Planning;
 using Raft.Operator.Plugin.Runtime;
-using Raft.Protocol;
 
 namespace Raft.Operator.Plugin.Commands;
 
@@ -48,9 +47,6 @@ internal static class RaiseCommand
         var above = revision ?? await ReadRevisionAsync(call, await call.GetClusterAsync(source));
         using var tunnel = await MemberTunnel.OpenAsync(call, target);
         var raise = await RevisionRaise.PlanAsync(tunnel.Client.Invoker, above, await PrepareCallAsync(call, tunnel));
-        if (raise.IsNeeded)
-            await RequireNoEarlierStandbyAsync(call, target);
-
         var isDryRun = call.Get(Flags.DryRun);
         if (!isDryRun)
         {
@@ -76,27 +72,4 @@ internal static class RaiseCommand
     /// <summary>Until its import has finished, only the spec shows that a cluster is a standby.</summary>
     private static bool IsStandby(RaftCluster cluster) =>
         cluster.Status?.Standby.IsStandby() == true || (cluster.Spec.Bootstrap?.Follow is not null && cluster.Status?.Bootstrapped != true);
-
-    private static async Task RequireNoEarlierStandbyAsync(Invocation call, RaftCluster target)
-    {
-        var standby = (await call.Api.ListVisibleAsync<RaftCluster>()).FirstOrDefault(other =>
-            IsStandby(other) && Follows(other, target) && (other.Status?.ClusterVersion ?? 0) < ClusterVersion.RevisionJumps);
-        if (standby is not null)
-        {
-            throw new PluginException(
-                $"the standby {standby.Namespace()}/{standby.Name()} follows {target.Name()}, and would stall for good; wait until it has "
-                + $"reached cluster version {ClusterVersion.RevisionJumps}, or upgrade it");
-        }
-    }
-
-    private static bool Follows(RaftCluster standby, RaftCluster target)
-    {
-        var endpoints = standby.Spec.Bootstrap?.Follow?.Endpoints ?? [];
-        var urlsOfTarget = endpoints.Where(url => ClusterNames.Of(target).FindCluster(url) == target.Name());
-        if (standby.Namespace() == target.Namespace())
-            return urlsOfTarget.Any();
-
-        // A host name without a namespace means a Service in the standby's own namespace.
-        return urlsOfTarget.Any(url => ClusterNames.Of(standby).FindCluster(url) is null);
-    }
 }

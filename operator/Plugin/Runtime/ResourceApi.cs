@@ -106,22 +106,6 @@ internal sealed class ResourceApi(
         }
     }
 
-    /// <summary>Lists the objects of all namespaces or, without that permission, those of this namespace.</summary>
-    public async Task<IList<T>> ListVisibleAsync<T>()
-        where T : IKubernetesObject<V1ObjectMeta>
-    {
-        var type = TypeOf<T>();
-        try
-        {
-            return (await client.CustomObjects.ListClusterCustomObjectAsync<ItemList<T>>(
-                type.Group, type.ApiVersion, type.PluralName, cancellationToken: stop)).Items;
-        }
-        catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Forbidden)
-        {
-            return await TryListAsync<T>();
-        }
-    }
-
     public Task CreateAsync<T>(JsonNode resource) => client.CustomObjects.CreateNamespacedCustomObjectAsync(
         resource, RaftCluster.Group, RaftCluster.Version, @namespace, TypeOf<T>().PluralName, cancellationToken: stop);
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Protocol;
 using Raft.Simulation.Members;
 using Raft.World;
 
@@ -11,7 +10,8 @@ internal sealed class UpgradeClient(ClusterUnderTest cluster, SeededRandom rando
 {
     /// <summary>Whether the version has risen, or a member prevents that.</summary>
     public bool IsDone => cluster.Membership.LatestConfiguration.Members.Select(cluster.Find).Any(member =>
-        member is { Software: { Holds: true } or { Supported: ClusterVersion.Oldest } } or { Node.ClusterVersion: ClusterVersion.Latest });
+        member is { Software: { Holds: true } or { Supported: < MemberSoftware.NewVersion } }
+            or { Node.ClusterVersion: MemberSoftware.NewVersion });
 
     public void Begin() => cluster.Scheduler.Schedule(random.Between(200, 2_000), () =>
     {

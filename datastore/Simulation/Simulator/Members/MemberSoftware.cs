@@ -14,6 +14,9 @@ namespace Raft.Simulation.Members;
 /// </summary>
 internal class MemberSoftware : VersionRules
 {
+    /// <summary>The new software is a future release, so that versions mix even while the server supports only one.</summary>
+    public const uint NewVersion = ClusterVersion.Latest + 1;
+
     private static readonly ByteString NewKey = ByteString.CopyFromUtf8("new");
 
     private Stage _stage = Stage.Old;
@@ -29,10 +32,9 @@ internal class MemberSoftware : VersionRules
 
     public bool Holds => _stage == Stage.Holding;
 
-    public override uint Supported => _stage == Stage.Old ? ClusterVersion.Oldest : ClusterVersion.Latest;
+    public override uint Supported => _stage == Stage.Old ? ClusterVersion.Oldest : NewVersion;
 
-    public override uint RequiredBy(Command command) =>
-        command.DeleteRange?.Key == NewKey ? ClusterVersion.Latest : base.RequiredBy(command);
+    public override uint RequiredBy(Command command) => command.DeleteRange?.Key == NewKey ? NewVersion : base.RequiredBy(command);
 
     public void Upgrade() => _stage = Stage.New;
 

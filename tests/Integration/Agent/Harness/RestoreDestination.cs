@@ -12,15 +12,17 @@ internal sealed class RestoreDestination : IAsyncDisposable
 {
     public const ulong ClusterId = 0xF000_0000_0000_0001;
 
-    private readonly LocalCluster _cluster = new(ServerProgram.Raft, size: 1);
+    private readonly LocalCluster _cluster;
+
+    private RestoreDestination(ServerProgram program) => _cluster = new(program, size: 1);
 
     public LocalMember Member => _cluster.Members[0];
 
     public GrpcChannel Channel => _cluster.GetChannel(Member);
 
-    public static async Task<RestoreDestination> StartAsync()
+    public static async Task<RestoreDestination> StartAsync(ServerProgram? program = null)
     {
-        var destination = new RestoreDestination();
+        var destination = new RestoreDestination(program ?? ServerProgram.Raft);
         await destination.StartMemberAsync();
         return destination;
     }

@@ -64,12 +64,10 @@ public sealed class RaisedClusterTests
         Assert.Equal(["a=1 0"], await ListAsync(Keys(target)));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_write_after_the_check_stops_the_raise(bool holdsVersion)
+    [Fact]
+    public async Task A_write_after_the_check_stops_the_raise()
     {
-        await using var target = await LocalCluster.StartAsync(1, holdsVersion ? ["--hold-cluster-version"] : []);
+        await using var target = await LocalCluster.StartAsync(1);
         var calls = target.GetChannel(target.Members[0]).CreateCallInvoker();
         var raise = await Client.Commands.RevisionRaise.PlanAsync(calls, above: 5, default);
         await Keys(target).PutAsync(new() { Key = Bytes("a") });

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Security.Cryptography;
+using System.Text.RegularExpressions;
 using Raft.Processes;
+using Raft.Protocol;
+using Raft.Protocol.Etcd;
 
 namespace Raft.Agent.Tests.Releases;
 
@@ -73,7 +76,44 @@ public sealed class MigrationTests
 
         var output = await AssertRefusesAsync(cluster, cluster.Members[0]);
 
-        Assert.Matches($"has cluster version {version} .* but {Hold} is set.* first run 0.8.0", output);
+        Assert.Matches($"has cluster version {version} .* but {Hold} is set.* first run 0.9.0", output);
+    }
+
+    [Theory]
+    [InlineData(Release.Ninth)]
+    [InlineData(Release.Tenth)]
+    [Trait("Needs", "releases")]
+    public async Task A_directory_at_version_9_opens_once_the_hold_is_removed(string release)
+    {
+        var old = new Release(release).Server.With(release == Release.Tenth ? [Hold] : []);
+        await using var cluster = await LocalCluster.StartAsync(old);
+        var member = cluster.Members[0];
+        if (release == Release.Ninth)
+            await cluster.WaitForLatestVersionAsync();
+        await SampleData.WriteAsync(cluster.GetChannel(member), round: 1);
+        var expected = await SampleData.DescribeAsync(cluster.GetChannel(member));
+        await member.Process!.KillAsync();
+        cluster.Program = ServerProgram.Raft;
+
+        Assert.Matches($"has cluster version 9 .* but {Hold} is set.* remove the hold", await AssertRefusesAsync(cluster, member, Hold));
+
+        cluster.Start(member);
+        await cluster.WaitUntilReadyAsync();
+        Assert.Equal(expected, await SampleData.DescribeAsync(cluster.GetChannel(member)));
+    }
+
+    [Fact]
+    public async Task A_member_that_leaves_raises_to_an_operator_completes_its_migration_itself()
+    {
+        await using var cluster = new LocalCluster(ServerProgram.Raft, size: 1);
+        var member = cluster.Members[0];
+        new Release(Release.Ninth).ExtractFixture(cluster.Folder);
+        Directory.Move(Path.Combine(cluster.Folder, "stopped"), member.DataDirectory);
+
+        cluster.Start(member, "await", "--audit-level=administration");
+
+        await Until.TrueAsync("the raise has a line in the audit log", () =>
+            Regex.IsMatch(member.Process!.Output, $"Member/RaiseClusterVersion.*\"version\":{ClusterVersion.Latest}"));
     }
 
     /// <summary>The first member knows of the learner only from its log, or from its store.</summary>
@@ -82,11 +122,12 @@ public sealed class MigrationTests
     [InlineData(Release.Second, true)]
     [InlineData(Release.Sixth, false)]
     [InlineData(Release.Ninth, false)]
-    [InlineData(Release.Ninth, true)]
+    [InlineData(Release.Tenth, false)]
+    [InlineData(Release.Tenth, true)]
     [Trait("Needs", "releases")]
     public async Task While_an_older_peer_runs_the_member_changes_nothing_and_its_release_still_starts(string release, bool isFlushed)
     {
-        var old = new Release(release).Server.With(release == Release.Ninth ? [Hold] : []);
+        var old = new Release(release).Server.With(release == Release.Tenth ? [Hold] : []);
         await using var cluster = await LocalCluster.StartAsync(old);
         var (member, learner) = (cluster.Members[0], await cluster.AddLearnerAsync());
         await SampleData.WriteAsync(cluster.GetChannel(member), round: 1);
@@ -97,7 +138,7 @@ public sealed class MigrationTests
 
         cluster.Program = ServerProgram.Raft;
         var output = await AssertRefusesAsync(cluster, member, $"--initial-cluster={member.Name}={member.PeerUrl}");
-        Assert.Contains($"the member at {learner.PeerUrl} runs below cluster version 9", output, StringComparison.Ordinal);
+        Assert.Contains($"the member at {learner.PeerUrl} runs below cluster version 10", output, StringComparison.Ordinal);
 
         cluster.Program = old;
         cluster.Start(member);
@@ -116,7 +157,7 @@ public sealed class MigrationTests
     [Trait("Needs", "releases")]
     public async Task Does_not_form_a_cluster_with_members_that_have_started_at_an_older_version()
     {
-        await using var cluster = new LocalCluster(new Release(Release.Ninth).Server, size: 3);
+        await using var cluster = new LocalCluster(new Release(Release.Tenth).Server, size: 3);
         cluster.Start(cluster.Members[0]);
         cluster.Start(cluster.Members[1]);
         await cluster.WaitUntilReadyAsync(cluster.Members[0]);
@@ -125,30 +166,31 @@ public sealed class MigrationTests
         cluster.Start(cluster.Members[2]);
 
         Assert.NotEqual(0, await cluster.Members[2].Process!.WaitForExitAsync());
-        Assert.Contains("runs below cluster version 9", cluster.Members[2].Process!.Output, StringComparison.Ordinal);
+        Assert.Contains("runs below cluster version 10", cluster.Members[2].Process!.Output, StringComparison.Ordinal);
     }
 
     [Fact]
     [Trait("Needs", "releases")]
-    public async Task The_last_release_refuses_a_restored_directory_whose_revision_must_still_jump()
+    public async Task Does_not_join_a_cluster_that_runs_at_an_older_version()
     {
-        await using var cluster = new LocalCluster(new Release(Release.Ninth).Server, size: 1);
-        var member = cluster.Members[0];
-        new Release(Release.Ninth).ExtractFixture(cluster.Folder);
-        string[] arguments = ["snapshot", "restore", Path.Combine(cluster.Folder, "snapshot"), $"--data-dir={member.DataDirectory}"];
-        await using var restore = ChildProcess.Start(ServerProgram.Raft.Path, arguments);
-        Assert.Equal(0, await restore.WaitForExitAsync());
+        await using var cluster = await LocalCluster.StartAsync(new Release(Release.Tenth).Server.With(Hold));
+        var learner = cluster.AddMember("learner");
+        await new Cluster.ClusterClient(cluster.GetChannel(cluster.Members[0]))
+            .MemberAddAsync(new() { PeerURLs = { learner.PeerUrl }, IsLearner = true });
 
-        cluster.Start(member);
+        cluster.Program = ServerProgram.Raft;
+        cluster.Start(learner, "existing");
 
-        Assert.Equal(76, await member.Process!.WaitForExitAsync());
+        Assert.NotEqual(0, await learner.Process!.WaitForExitAsync());
+        Assert.Matches("cannot join the cluster, .* runs below cluster version 10.* first run 0.9.0", learner.Process.Output);
+        Assert.False(Storage.DataDirectory.IsInitialized(learner.DataDirectory));
     }
 
     [Fact]
     [Trait("Needs", "releases")]
     public async Task A_migrated_member_does_not_work_with_peers_that_return_at_their_old_version()
     {
-        var held = new Release(Release.Ninth).Server.With(Hold);
+        var held = new Release(Release.Tenth).Server.With(Hold);
         await using var cluster = await LocalCluster.StartAsync(held, size: 3);
         await Task.WhenAll(cluster.Members.Select(static member => member.Process!.KillAsync()));
         var migrated = cluster.Members[0];

@@ -37,22 +37,15 @@ public sealed class MixedVersionTests
         Assert.True(exists, $"{release.Fixture} was missing and has been written; check it in");
     }
 
-    [Theory]
-    [InlineData(Release.Eighth)]
-    [InlineData(Release.Ninth)]
-    public async Task Upgrades_and_rolls_back_until_the_version_rises(string release)
+    /// <summary>Both releases have the same latest version, so the rollback also works without a hold.</summary>
+    [Fact]
+    public async Task Upgrades_and_rolls_back_until_the_version_rises()
     {
-        var old = new Release(release).Server.With("--log-retention=0");
+        var old = new Release(Release.Tenth).Server.With("--log-retention=0");
         await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
         await cluster.WaitForLatestVersionAsync();
-        await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog);
 
-        var last = cluster.Members[2];
-        await cluster.WaitForLatestVersionAsync();
-        await last.Process!.TerminateAsync();
-        await ReplaceAsync(cluster, last, old);
-        Assert.Equal(76, await last.Process.WaitForExitAsync());
-        Assert.Matches("A newer version of this software wrote", last.Process.Output);
+        await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog, old);
     }
 
     [Fact]
@@ -91,13 +84,12 @@ public sealed class MixedVersionTests
         }
     }
 
-    /// <summary>The release neither sends a term with its request for a read index, nor understands one.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     public async Task Reads_on_old_and_new_members_see_all_acknowledged_writes_under_each_leader(int upgraded)
     {
-        await using var cluster = await LocalCluster.StartAsync(new Release(Release.Eighth).Server, size: 3);
+        await using var cluster = await LocalCluster.StartAsync(new Release(Release.Tenth).Server, size: 3);
         await cluster.WaitForLatestVersionAsync();
         foreach (var member in cluster.Members.Take(upgraded))
         {
@@ -124,12 +116,10 @@ public sealed class MixedVersionTests
         }
     }
 
-    [Theory]
-    [InlineData(Release.Eighth)]
-    [InlineData(Release.Ninth)]
-    public async Task Old_and_new_members_keep_the_same_data_while_users_change_under_writes(string release)
+    [Fact]
+    public async Task Old_and_new_members_keep_the_same_data_while_users_change_under_writes()
     {
-        await using var cluster = await LocalCluster.StartAsync(new Release(release).Server, size: 3);
+        await using var cluster = await LocalCluster.StartAsync(new Release(Release.Tenth).Server, size: 3);
         await cluster.WaitForLatestVersionAsync();
         await SampleData.WriteAsync(cluster.GetChannel(cluster.Members[0]), round: 1);
         await cluster.Members[0].Process!.TerminateAsync();
@@ -152,7 +142,7 @@ public sealed class MixedVersionTests
     [Fact]
     public async Task Old_and_new_members_keep_equal_hashes_through_sweeps()
     {
-        var (old, held) = (new Release(Release.Ninth).Server, ServerProgram.Raft.With("--hold-cluster-version"));
+        var (old, held) = (new Release(Release.Tenth).Server, ServerProgram.Raft.With("--hold-cluster-version"));
         await using var cluster = await LocalCluster.StartAsync(old, size: 3);
         await cluster.WaitForLatestVersionAsync();
         var member = cluster.Members[0];
@@ -177,7 +167,7 @@ public sealed class MixedVersionTests
     [Fact]
     public async Task Old_and_new_members_catch_up_from_the_spare_log_of_others()
     {
-        var (old, current) = (new Release(Release.Ninth).Server, ServerProgram.Raft.With("--hold-cluster-version"));
+        var (old, current) = (new Release(Release.Tenth).Server, ServerProgram.Raft.With("--hold-cluster-version"));
         await using var cluster = await LocalCluster.StartAsync(old, size: 3);
         await cluster.WaitForLatestVersionAsync();
         await RollAsync(cluster, current);
@@ -202,6 +192,30 @@ public sealed class MixedVersionTests
             await AssertAllHaveAsync(cluster, await SampleData.DescribeAsync(cluster.GetChannel(cluster.Members[1])));
             Assert.DoesNotContain("Received a snapshot", member.Process.Output, StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public async Task A_cluster_that_this_release_has_formed_admits_the_last_release_and_rolls_back_to_it()
+    {
+        var old = new Release(Release.Tenth).Server;
+        await using var cluster = await LocalCluster.StartAsync(ServerProgram.Raft, size: 3);
+        cluster.Program = old;
+        await cluster.AddLearnerAsync();
+
+        await RollAsync(cluster, old);
+    }
+
+    /// <summary>Such a restore has locked out 0.8.0 from the start, so the hold has nothing to protect.</summary>
+    [Fact]
+    public async Task A_cluster_that_the_last_release_has_restored_with_a_jump_and_held_upgrades_one_member_at_a_time()
+    {
+        var release = new Release(Release.Tenth);
+        await using var cluster = new LocalCluster(release.Server.With("--hold-cluster-version"), size: 3);
+        await release.RestoreSnapshotAsync(release.Server, cluster);
+        cluster.StartAll();
+        await cluster.WaitUntilReadyAsync();
+
+        await RollAsync(cluster, ServerProgram.Raft);
     }
 
     /// <summary>Deletes, revokes and compacts thousands of keys while a client recreates some. Compares hashes all the while.</summary>

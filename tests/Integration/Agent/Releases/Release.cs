@@ -39,6 +39,23 @@ internal sealed record Release(string Commit)
     public string FindProgram(string name) =>
         ToolCache.GetPath($"releases/{Commit}/{name}/Raft.{name}", "tests/build-releases.sh programs");
 
+    /// <summary>Restores the snapshot in the fixture into the data directories of a cluster.</summary>
+    public async Task RestoreSnapshotAsync(ServerProgram program, LocalCluster cluster, params string[] flags)
+    {
+        ExtractFixture(cluster.Folder);
+        var members = string.Join(',', cluster.Members.Select(static member => $"{member.Name}={member.PeerUrl}"));
+        foreach (var member in cluster.Members)
+        {
+            string[] arguments =
+            [
+                "snapshot", "restore", Path.Combine(cluster.Folder, "snapshot"), $"--data-dir={member.DataDirectory}",
+                $"--name={member.Name}", $"--initial-advertise-peer-urls={member.PeerUrl}", $"--initial-cluster={members}", .. flags,
+            ];
+            await using var restore = ChildProcess.Start(program.Path, arguments);
+            Assert.True(await restore.WaitForExitAsync() == 0, restore.Output);
+        }
+    }
+
     public void ExtractFixture(string folder)
     {
         using var archive = new GZipStream(File.OpenRead(Fixture), CompressionMode.Decompress);

@@ -6,7 +6,7 @@ using Raft.Protocol.Etcd;
 
 namespace Raft.Agent.Tests.Releases;
 
-/// <summary>Checks the summaries of real processes, which crash, install snapshots, and share their data with release 0.8.0.</summary>
+/// <summary>Checks the summaries of real processes, which crash, install snapshots, and share their data with the last release.</summary>
 [Trait("Needs", "releases")]
 public sealed class RolledBackCountsTests
 {
@@ -18,7 +18,7 @@ public sealed class RolledBackCountsTests
     public async Task Counts_equal_a_scan_after_crashes_and_rollbacks(int seed)
     {
         var random = new Random(seed);
-        var old = new Release(Release.Ninth).Server.With("--snapshot-count=3", "--log-retention=0");
+        var old = new Release(Release.Tenth).Server.With("--snapshot-count=3", "--log-retention=0");
         var current = ServerProgram.Raft.With("--snapshot-count=3", "--log-retention=0", "--hold-cluster-version");
         await using var cluster = await LocalCluster.StartAsync(old, size: 3);
         await cluster.WaitForLatestVersionAsync();

@@ -2,7 +2,6 @@
 
 using Google.Protobuf;
 using Grpc.Core;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 
 namespace Raft.Server.Tests.Auditing;
@@ -34,7 +33,6 @@ public sealed class AuditEventTests : IDisposable
         Assert.Equal("ok Activate Nospace", $"{alarm["result"]} {alarm["target"]!["action"]} {alarm["target"]!["alarm"]}");
         Assert.True((long)(await _log.AwaitAsync("Member/Compact"))["target"]!["revision"]! > 0);
         await _log.AwaitAsync("Member/Defragment");
-        Assert.Equal(ClusterVersion.Latest, (uint)(await _log.AwaitAsync("Member/RaiseClusterVersion"))["target"]!["version"]!);
     }
 
     [Fact]

@@ -162,6 +162,17 @@ public sealed class StandbyTests
         Assert.Equal(isStalled ? null : StandbyErrors.SourceRuns, standby.GetError(new StandbyChange { ForceAtRevision = 1 }));
     }
 
+    [Fact]
+    public void A_released_entry_that_forces_a_promotion_without_a_revision_adds_a_billion()
+    {
+        var standby = CreateStandby();
+        Assert.Null(standby.GetError(new StandbyChange { Report = new() { Report = new() { IsStalled = true } } }));
+
+        Assert.Null(standby.GetError(new StandbyChange { ForceAtRevision = 1 }));
+
+        Assert.Equal(1_000_000_001, standby.Revision);
+    }
+
     /// <summary>Creates a standby whose first attempt has reached a phase.</summary>
     private static TestStore CreateStandby(Phase phase = Phase.Following)
     {

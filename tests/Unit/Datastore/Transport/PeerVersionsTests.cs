@@ -10,12 +10,11 @@ namespace Raft.Transport.Tests;
 public sealed class PeerVersionsTests
 {
     [Theory]
-    [InlineData(9, 0, 0, "0.1.0 or earlier supports at most cluster version 2, but ours needs at least 9")]
-    [InlineData(9, 2, 8, "theirs supports at most cluster version 8, but ours needs at least 9")]
-    [InlineData(9, 2, 9, null)] // a new member of the last release, which has not received the state yet
+    [InlineData(10, 0, 0, "0.1.0 or earlier supports at most cluster version 2, but ours needs at least 10")]
     [InlineData(10, 9, 9, "theirs supports at most cluster version 9, but ours needs at least 10")]
-    [InlineData(9, 9, 99, null)]
-    [InlineData(9, 98, 99, "but theirs needs at least 98")]
+    [InlineData(10, 9, 10, null)] // a new member of the last release, which has not received the state yet
+    [InlineData(10, 10, 99, null)]
+    [InlineData(10, 98, 99, "but theirs needs at least 98")]
     public async Task Accepts_a_caller_only_if_the_ranges_overlap(uint current, uint min, uint max, string? refusal)
     {
         await using var two = await TestPeer.StartAsync(Options(Two) with { SoftwareVersion = "ours", GetClusterVersion = () => current });
@@ -36,9 +35,9 @@ public sealed class PeerVersionsTests
     {
         var options = Options(One) with { IsMigrating = static () => true };
 
-        PeerVersions.Check(new VersionRange { Min = 9, Max = 10 }, options);
+        PeerVersions.Check(new VersionRange { Min = 10, Max = 10 }, options);
 
-        Assert.Throws<PeerRejectedException>(() => PeerVersions.Check(new VersionRange { Min = 2, Max = 9 }, options));
+        Assert.Throws<PeerRejectedException>(() => PeerVersions.Check(new VersionRange { Min = 9, Max = 10 }, options));
     }
 
     [Fact]
