@@ -12,11 +12,6 @@ namespace Raft.Operator.Planning;
 /// <remarks>The pods' own image names are unsuitable for this, because admission webhooks can rewrite them.</remarks>
 internal sealed class UpgradeView
 {
-    /// <summary>The last release that can join a cluster below <see cref="MemberReport.OldestVersion"/>.</summary>
-    public const string BridgeRelease = "0.8.0";
-
-    private readonly bool _needsOldRelease;
-
     public UpgradeView(RaftCluster cluster, ClusterObservation observation, ImmutableArray<MemberSlot> slots)
     {
         var (status, wanted) = (cluster.Status ?? new RaftClusterStatus(), ImageName.Of(cluster.Spec));
@@ -29,14 +24,10 @@ internal sealed class UpgradeView
         ClusterVersion = reports.Max(report => (int?)report.ClusterVersion) ?? status.ClusterVersion;
         MaxClusterVersion = reports.Min(report => (int?)report.MaxClusterVersion) ?? ClusterVersion ?? MemberReport.OldestVersion;
 
-        // A member that supports a higher version has migrated its data, and only awaits the raise.
-        _needsOldRelease = ClusterVersion < MemberReport.OldestVersion
-            && reports.TrueForAll(report => report.MaxClusterVersion <= MemberReport.OldestVersion);
-
         var recorded = status.Upgrade;
         IsClusterTooOld = !CanJoin(wanted, recorded);
         if (IsClusterTooOld)
-            wanted = recorded is { State: UpgradeStates.Rolling or UpgradeStates.Completed } ? recorded.To : CurrentImage;
+            wanted = FindPresentImage(recorded);
 
         if (recorded?.State == UpgradeStates.BackingUp && cluster.Spec.Updates.BackupStoreRef is { } store
             && observation.Backups.Backups.Any(backup => backup.Name() == recorded.Backup && backup.Spec.StoreRef.Name != store.Name))
@@ -80,13 +71,30 @@ internal sealed class UpgradeView
     /// <summary>Whether the spec names the previous image, which can no longer open the data.</summary>
     public bool IsRollbackRefused { get; }
 
+    /// <summary>The next version of a cluster below <see cref="MemberReport.OldestVersion"/>, and the release that leads to it.</summary>
+    public (int Version, string Release) Bridge => ClusterVersion < MemberReport.OldestManagedVersion
+        ? (MemberReport.OldestManagedVersion, "0.8.0")
+        : (MemberReport.OldestVersion, "0.9.0");
+
     public bool CanRollBack(UpgradeStatus upgrade) =>
         upgrade.FromMaxClusterVersion >= (ClusterVersion ?? 0) && CanJoin(upgrade.From, upgrade);
 
+    /// <summary>Returns the image that a cluster keeps while its version is too low for a new one.</summary>
+    /// <remarks>
+    /// An upgrade that has passed its canary continues, unless the previous image can raise the version itself. A recovery from a member
+    /// with that image has then lowered the version, and the new image may be unable to join.
+    /// </remarks>
+    private string FindPresentImage(UpgradeStatus? recorded) => recorded?.State switch
+    {
+        UpgradeStates.Completed => recorded.To,
+        UpgradeStates.Rolling when recorded.FromMaxClusterVersion < MemberReport.OldestVersion => recorded.To,
+        _ => CurrentImage,
+    };
+
     /// <summary>Only its tag shows the release of an image that no healthy member runs.</summary>
     private bool CanJoin(string image, UpgradeStatus? recorded) =>
-        !_needsOldRelease || image == CurrentImage || (recorded is { State: UpgradeStates.Rolling } && image == recorded.To)
-        || ImageName.VersionOf(image)?.Split('@')[0] == BridgeRelease;
+        ClusterVersion is null or >= MemberReport.OldestVersion || image == CurrentImage || image == FindPresentImage(recorded)
+        || ImageName.VersionOf(image)?.Split('@')[0] == Bridge.Release;
 
     private UpgradeStatus Begin(RaftCluster cluster, string image)
     {

@@ -7,7 +7,6 @@ using Raft.Operator.Effects.Members;
 using Raft.Operator.Effects.Observation;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Observation;
-using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 
@@ -64,10 +63,6 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
         RaftCluster cluster, RecoverySurvivor survivor, string address, ClusterId clusterId, MemberId memberId,
         CancellationToken cancellationToken)
     {
-        // A member that does not know jumps adds the bump.
-        var credentials = await clients.ReadCredentialsAsync(cluster, cancellationToken).ConfigureAwait(false);
-        var status = await clients.GetOrCreate(cluster, survivor.Name, address, credentials).Maintenance.StatusAsync(
-            new(), deadline: DateTime.UtcNow + RequestTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
         var request = new ForceNewClusterRequest
         {
             ClusterId = ClusterId.Parse(survivor.ClusterId)!.Value.Value,
@@ -77,8 +72,8 @@ internal sealed class MembershipExecutor(MemberClients clients, MemberObserver o
             NewClusterId = clusterId.Value,
             NewMemberId = memberId.Value,
             Jumps = true,
-            RevisionBump = RevisionJump.BumpOf(status.Header.Revision, DateTimeOffset.UtcNow),
         };
+        var credentials = await clients.ReadCredentialsAsync(cluster, cancellationToken).ConfigureAwait(false);
         using var client = MemberClients.CreateForPeerPort(cluster, survivor.Name, address, credentials);
         await client.Bootstrap.ForceNewClusterAsync(
             request, deadline: DateTime.UtcNow + RestartTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);

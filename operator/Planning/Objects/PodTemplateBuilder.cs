@@ -62,20 +62,6 @@ internal static class PodTemplateBuilder
     public static V1Container? FindServer(V1PodTemplateSpec? template) =>
         template?.Spec?.Containers?.FirstOrDefault(container => container.Name == ClusterNames.Container);
 
-    /// <summary>Keeps the startup probe and the variables from operator 0.8.0 or earlier until the user changes the template.</summary>
-    public static V1PodTemplateSpec WithTimingOf(V1PodTemplateSpec template, V1PodTemplateSpec? existing)
-    {
-        if (TemplateHash.Of(existing) != TemplateHash.Of(template)
-            || FindServer(existing) is not { StartupProbe.PeriodSeconds: HashedStartupPeriod, Env: { } earlier })
-            return template;
-        var added = new[] { DelayVariable, CompactionVariable }.Except(earlier.Select(variable => variable.Name));
-        return WithServer(template, server => server with
-        {
-            Env = [.. server.Env.Where(variable => !added.Contains(variable.Name))],
-            StartupProbe = StartupProbe(HashedStartupPeriod),
-        });
-    }
-
     /// <summary>
     /// Adds the IDs of the fenced clusters to a template. The hash does not change, so the running members are not restarted. They do not
     /// need the IDs, because a scheduled pod cannot switch to another volume.

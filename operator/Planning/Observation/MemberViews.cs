@@ -52,7 +52,10 @@ internal sealed record MemberReport(
     long StoreBytes = 0, long QuotaBytes = 0, ulong LastLogTerm = 0, ulong LastLogIndex = 0)
 {
     /// <summary>The lowest cluster version that a member of this release can join. It repeats <c>ClusterVersion.Oldest</c>.</summary>
-    public const int OldestVersion = 9;
+    public const int OldestVersion = 10;
+
+    /// <summary>The version at which the previous release starts its clusters. It repeats <c>ClusterVersion.OldestManaged</c>.</summary>
+    public const int OldestManagedVersion = 9;
 
     private const string AlarmedMember = "memberID:";
 
@@ -60,6 +63,9 @@ internal sealed record MemberReport(
 
     /// <summary>The highest cluster version that the member supports.</summary>
     public int MaxClusterVersion { get; init; } = OldestVersion;
+
+    /// <summary>Whether the member is older than the previous release, so that the operator cannot rely on its features.</summary>
+    public bool IsTooOld => MaxClusterVersion < OldestVersion;
 
     /// <summary>Whether the member could serve clients.</summary>
     public bool IsReady { get; init; }

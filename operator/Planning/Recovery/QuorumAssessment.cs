@@ -60,10 +60,9 @@ internal sealed class QuorumAssessment(ClusterView view)
     /// <summary>Returns the recovery that the current evidence justifies, or null if there is none.</summary>
     public RecoveryStatus? Propose()
     {
-        if (!IsPermanent)
+        if (!IsPermanent || FindOldSurvivor() is not null)
             return null;
-        // The most up-to-date log has the highest last term; the last index only breaks ties (Raft paper, §5.4.1).
-        if (Remaining.Where(HasUsableData).MaxBy(member => (member.Report!.LastLogTerm, member.Report.LastLogIndex)) is { } best)
+        if (FindSurvivor() is { } best)
         {
             var survivor = Describe(best.Slot!)!;
             return new RecoveryStatus
@@ -78,6 +77,15 @@ internal sealed class QuorumAssessment(ClusterView view)
         return Unreachable.Any() ? null : RestoreProposal.Create(view);
     }
 
+    /// <summary>Explains why the release of the best survivor rules out a recovery, or returns null.</summary>
+    public string? FindOldSurvivor() => FindSurvivor() is { } survivor ? DescribeOldRelease(survivor.Slot!) : null;
+
+    /// <summary>Such a member would ignore the jump, and use revisions twice. Returns null for any other.</summary>
+    public static string? DescribeOldRelease(MemberSlot survivor) => survivor.Identity is { Status.IsTooOld: true } identity
+        ? $"{survivor.Name} runs release {identity.SoftwareVersion}, which cannot make the revision jump; recover the cluster with "
+            + "operator 0.9.0"
+        : null;
+
     /// <summary>Returns the identity and the last log entry of a member, or null if it has not reported them.</summary>
     public static RecoverySurvivor? Describe(MemberSlot slot) => slot.Identity is not { Status: { } report } identity ? null : new()
     {
@@ -87,6 +95,10 @@ internal sealed class QuorumAssessment(ClusterView view)
         LastLogTerm = (long)report.LastLogTerm,
         LastLogIndex = (long)report.LastLogIndex,
     };
+
+    /// <summary>The most up-to-date log has the highest last term; the last index only breaks ties (Raft paper, §5.4.1).</summary>
+    private AssessedMember? FindSurvivor() =>
+        Remaining.Where(HasUsableData).MaxBy(member => (member.Report!.LastLogTerm, member.Report.LastLogIndex));
 
     /// <summary>Excludes a learner, which may have received only a small part of the data, and a corrupt or damaged member.</summary>
     private static bool HasUsableData(AssessedMember member) =>

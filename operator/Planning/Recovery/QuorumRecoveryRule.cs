@@ -116,6 +116,8 @@ internal static class QuorumRecoveryRule
             return new Step.Wait($"the recovery is waiting for {survivor.Name} to respond", RequeueIntervals.Short);
         if (current != survivor)
             return Abandon($"the log of {survivor.Name} has changed since the approval", former);
+        if (QuorumAssessment.DescribeOldRelease(slot!) is { } problem)
+            return new Step.Wait(problem, RequeueIntervals.Long);
         return Fence(view, recovery) ?? Force(view, slot!);
     }
 

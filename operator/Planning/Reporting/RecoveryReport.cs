@@ -35,6 +35,8 @@ internal static class RecoveryReport
                 : "enough members have their data; check the network between them");
         }
 
+        if (assessment.FindOldSurvivor() is { } problem)
+            return new(false, UpgradeReport.ClusterVersionTooOld, problem);
         if (!QuorumAssessment.IsDue(view.Desired.Cluster, view.Now) || assessment.Propose() is not null)
             return new(false, "Pending", $"waiting for spec.recovery.proposeAfterSeconds; lost members: {ListLost(assessment)}");
         if (missing.Length > 0)

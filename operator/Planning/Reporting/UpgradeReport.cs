@@ -50,20 +50,20 @@ internal static class UpgradeReport
     /// <summary>The version is set back first, because the upgrade would otherwise follow at once, with no hold for a rollback.</summary>
     private static string DescribeOldCluster(ClusterView view)
     {
-        const int Oldest = MemberReport.OldestVersion;
         var (upgrade, spec) = (view.Upgrade, view.Desired.Cluster.Spec);
-        var bridge = upgrade.MaxClusterVersion < Oldest ? UpgradeView.BridgeRelease : ImageName.VersionOf(upgrade.Image);
+        var (version, release) = upgrade.Bridge;
+        var tag = upgrade.MaxClusterVersion < version ? release : ImageName.VersionOf(upgrade.Image);
         string?[] steps =
         [
-            $"set spec.version to {bridge}",
+            $"set spec.version to {tag}",
             spec.Updates.Hold ? "remove spec.updates.hold" : null,
             spec.Updates.HoldClusterVersion == true ? "remove spec.updates.holdClusterVersion" : null,
             spec.Hibernated == true ? "remove spec.hibernated" : null,
-            $"wait until status.clusterVersion is {Oldest}",
+            $"wait until status.clusterVersion is {version}",
         ];
-        return $"the members keep {upgrade.Image}, because the cluster must first reach cluster version {Oldest} with release "
-            + $"{UpgradeView.BridgeRelease}; {string.Join(", ", steps.OfType<string>())}, and then set spec.version to {spec.Version} "
-            + $"again. Releases that do not support version {Oldest} cannot run afterwards";
+        return $"the members keep {upgrade.Image}, because the cluster must first reach cluster version {version} with release "
+            + $"{release}; {string.Join(", ", steps.OfType<string>())}, and then set spec.version to {spec.Version} "
+            + $"again. Releases that do not support version {version} cannot run afterwards";
     }
 
     /// <summary>A new pod can be unschedulable for a moment.</summary>

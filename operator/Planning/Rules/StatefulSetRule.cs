@@ -59,7 +59,6 @@ internal static class StatefulSetRule
     {
         var hasTemporaryMember = view.Move.IsActive && Math.Max(view.Size, view.StatefulSetReplicas) > view.Desired.Replicas;
         template = PodPlacement.Ignoring(template, hasTemporaryMember ? view.Desired.Names.Pod(view.Desired.Replicas) : null);
-        template = PodTemplateBuilder.WithTimingOf(template, view.Observation.StatefulSet?.Spec?.Template);
         return PodTemplateBuilder.WithFencedClusters(template, view.FencedClusterIds);
     }
 

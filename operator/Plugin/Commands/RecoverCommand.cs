@@ -69,7 +69,7 @@ internal static class RecoverCommand
     /// <summary>Whether the operator has examined the volumes, and has found nothing to propose.</summary>
     private static bool IsFinal(RaftCluster cluster) =>
         Invocation.Condition(cluster, ConditionTypes.RecoveryProposed)?.Reason
-            is "NoBackup" or "SurvivorsUnreachable" or StartObstacle.Replaced;
+            is "NoBackup" or "SurvivorsUnreachable" or StartObstacle.Replaced or UpgradeReport.ClusterVersionTooOld;
 
     /// <summary>Returns the proposal once the condition describes it.</summary>
     private static string? FindProposal(RaftCluster cluster) =>

@@ -12,7 +12,7 @@ using Raft.Storage;
 
 namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 
-/// <summary>Upgrades the operator and a cluster from each release that supports a rolling upgrade.</summary>
+/// <summary>Upgrades the operator and a cluster from the previous release. An earlier cluster must come to no harm.</summary>
 [Trait("Needs", "releases")]
 public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(shared)
 {
@@ -42,7 +42,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     public async Task Upgrades_the_operator_and_the_members_with_a_rollback_halfway()
     {
         await Environment.Operator.InstallReleasedAsync(Previous);
-        await CreateReleasedAsync(Previous);
+        await CreateReleasedAsync();
         await CreateSwiftStoreAsync();
         await Schedule.ApplyAsync($"{References}, schedule: '@yearly', archiving: {{enabled: true}}");
         await Schedule.WaitForConditionAsync("Archiving");
@@ -86,20 +86,19 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         await AssertContainsAsync("restore to a point after the upgrade from a backup before it", restored, 1, writes);
     }
 
-    [Theory]
-    [InlineData(Previous)]
-    public async Task Upgrades_a_release_and_rolls_back_to_it(string release)
+    [Fact]
+    public async Task Upgrades_a_release_and_rolls_back_to_it()
     {
-        await Environment.Operator.InstallReleasedAsync(release);
-        await CreateReleasedAsync(release);
+        await Environment.Operator.InstallReleasedAsync(Previous);
+        await CreateReleasedAsync();
         await using var streams = await StreamingClient.StartAsync(Sample.Membership);
 
-        await ChangeAsync($"upgrade the operator from {release}", release, () => Environment.Operator.InstallAsync());
+        await ChangeAsync($"upgrade the operator from {Previous}", Previous, () => Environment.Operator.InstallAsync());
 
         await Sample.PatchAsync("""{"updates": {"holdClusterVersion": true}}""");
-        await ChangeAsync($"upgrade from {release}, and keep the version", Current, () => UseVersionAsync(Current));
-        await ChangeAsync($"roll back to {release}", release, () => UseVersionAsync(release));
-        await ChangeAsync($"upgrade from {release}", Current, async () =>
+        await ChangeAsync($"upgrade from {Previous}, and keep the version", Current, () => UseVersionAsync(Current));
+        await ChangeAsync($"roll back to {Previous}", Previous, () => UseVersionAsync(Previous));
+        await ChangeAsync($"upgrade from {Previous}", Current, async () =>
         {
             await Sample.PatchAsync($$"""{"version": "{{Current}}", "updates": null}""");
             await Cluster.WaitAsync("the latest cluster version", status => (uint?)status["clusterVersion"] == ClusterVersion.Latest);
@@ -110,21 +109,20 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         await streams.VerifyAsync();
     }
 
-    [Theory]
-    [InlineData(Previous)]
-    public async Task Upgrading_the_operator_restarts_no_pod_and_never_empties_the_Service(string release)
+    [Fact]
+    public async Task Upgrading_the_operator_restarts_no_pod_and_never_empties_the_Service()
     {
         await VolumeMoves.CreateOtherClassAsync(Environment);
-        await Environment.Operator.InstallReleasedAsync(release);
-        await CreateReleasedAsync(release);
+        await Environment.Operator.InstallReleasedAsync(Previous);
+        await CreateReleasedAsync();
         var idle = Track("idle");
-        await idle.CreateAsync(1, release);
+        await idle.CreateAsync(1, Previous);
         var before = await ListIdleObjectsAsync();
 
-        await ChangeAsync($"upgrade the operator from {release} during a move and a held upgrade", release, async () =>
+        await ChangeAsync($"upgrade the operator from {Previous} during a move and a held upgrade", Previous, async () =>
         {
             await VolumeMoves.SetClassAsync(Sample, VolumeMoves.OtherClass);
-            await Until.TrueAsync("the temporary pod exists", Timeout, async () => await CountPodsAsync(release) == 4);
+            await Until.TrueAsync("the temporary pod exists", Timeout, async () => await CountPodsAsync(Previous) == 4);
             await Sample.PatchAsync($$"""{"version": "{{Current}}", "updates": {"hold": true} }""");
             var upgrading = UpgradeAsync();
             await Until.TrueAsync("the move has ended", 2 * Timeout, async () =>
@@ -136,13 +134,13 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
             await upgrading;
         });
 
-        Assert.Equal((before, 3), (await ListIdleObjectsAsync(), await CountPodsAsync(release)));
+        Assert.Equal((before, 3), (await ListIdleObjectsAsync(), await CountPodsAsync(Previous)));
         Assert.DoesNotContain("with the current template", await Sample.KubectlAsync(
             "get", "events", $"--field-selector=involvedObject.uid={(await Sample.ResourceAsync())["metadata"]!["uid"]}"));
 
         // The new template also works with the old image, and without an operator.
-        await Sample.PatchAsync($$"""{"version": "{{release}}", "updates": null, "podLabels": {"a": "b"} }""");
-        await Sample.WaitUntilStableAsync(3, release);
+        await Sample.PatchAsync($$"""{"version": "{{Previous}}", "updates": null, "podLabels": {"a": "b"} }""");
+        await Sample.WaitUntilStableAsync(3, Previous);
         await Environment.Operator.UninstallAsync();
         await Sample.KubectlAsync("delete", "pod", "sample-1");
         await Until.NoProblemAsync("the voter is ready", Timeout, stop => Sample.Membership.GetProblemAsync(3, stop));
@@ -151,7 +149,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         async Task UpgradeAsync()
         {
             await Environment.Operator.InstallAsync();
-            await Sample.WaitUntilStableAsync(3, release);
+            await Sample.WaitUntilStableAsync(3, Previous);
         }
 
         Task<string> ListIdleObjectsAsync() => idle.KubectlAsync(
@@ -185,11 +183,10 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
             "get", "pods,statefulsets", "--selector=raft.io/cluster=moved", "-o=custom-columns=:metadata.uid,:metadata.generation");
     }
 
-    [Theory]
-    [InlineData(Previous)]
-    public async Task Upgrading_the_operator_after_a_promotion_restarts_and_blocks_neither_cluster(string release)
+    [Fact]
+    public async Task Upgrading_the_operator_after_a_promotion_restarts_and_blocks_neither_cluster()
     {
-        await Environment.Operator.InstallReleasedAsync(release);
+        await Environment.Operator.InstallReleasedAsync(Previous);
         var standby = Track("standby");
         await Sample.CreateAsync(1);
         await Kubernetes.ApplyAsync($$"""
@@ -220,7 +217,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     [Fact]
     public async Task A_canary_that_does_not_start_or_has_different_data_stops_the_rollout()
     {
-        await CreateReleasedAsync(Previous);
+        await CreateReleasedAsync();
         await (await Sample.Membership.LeaderAsync()).KeyValue.PutAsync(
             new() { Key = ByteString.CopyFromUtf8("fact"), Value = ByteString.CopyFromUtf8("right") });
 
@@ -269,13 +266,38 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
             "get", "pods,statefulsets", "--selector=raft.io/cluster=sample", "-o=custom-columns=:metadata.uid,:metadata.generation");
     }
 
+    /// <summary>The StatefulSet of that operator lacks settings that this one adds.</summary>
+    [Fact]
+    public async Task A_cluster_of_an_earlier_release_keeps_its_pods_and_says_how_to_upgrade()
+    {
+        await Environment.Operator.InstallReleasedAsync(Earlier);
+        await Sample.CreateAsync(3, Earlier);
+        await Cluster.WaitAsync("the release's cluster version", status => (uint?)status["clusterVersion"] == ClusterVersion.OldestManaged);
+        var before = await ListPodsAsync();
+
+        await ChangeAsync($"refuse to upgrade a cluster of {Earlier}", Earlier, async () =>
+        {
+            await Environment.Operator.InstallAsync();
+            await WaitForNewOperatorAsync(Sample);
+            await UseVersionAsync(Current);
+            await Cluster.WaitForConditionAsync("UpgradeBlocked", reason: "ClusterVersionTooOld", message: "set spec.version to 0.9.0");
+            await UseVersionAsync(Earlier);
+        });
+
+        Assert.Equal(before, await ListPodsAsync());
+        Assert.Contains("RAFT_SHUTDOWN_DELAY", await Sample.KubectlAsync("get", "statefulset/sample", "-o=yaml"), StringComparison.Ordinal);
+
+        Task<string> ListPodsAsync() =>
+            Sample.KubectlAsync("get", "pods", "--selector=raft.io/cluster=sample", "-o=custom-columns=:metadata.uid");
+    }
+
     private async Task ChangeAsync(string scenario, string version, Func<Task> change) =>
         (await Sample.UnderLoadAsync(scenario, _ => change(), () => Sample.WaitUntilStableAsync(3, version))).LostNothing().FailedNoWrite();
 
     /// <summary>A release starts a cluster at a lower version, which the operator then raises.</summary>
-    private async Task CreateReleasedAsync(string release)
+    private async Task CreateReleasedAsync()
     {
-        await Sample.CreateAsync(3, release);
+        await Sample.CreateAsync(3, Previous);
         await WaitForReleasedVersionAsync();
     }
 

@@ -68,21 +68,24 @@ public sealed class CustomizationTests
     }
 
     [Fact]
-    public void A_StatefulSet_of_an_earlier_operator_gets_the_delay_and_the_faster_probe_with_its_next_change()
+    public void A_StatefulSet_of_an_earlier_operator_gets_the_delay_and_the_faster_probe_and_keeps_its_pods()
     {
         var builder = new ObservationBuilder(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false));
         var earlier = KubernetesJson.Deserialize<V1PodTemplateSpec>(KubernetesJson.Serialize(builder.Desired.Template));
         var server = earlier.Spec.Containers[0];
-        server.Env = [.. server.Env.Where(variable => variable.Name != "RAFT_SHUTDOWN_DELAY")];
+        server.Env = [.. server.Env.Where(variable => variable.Name is not ("RAFT_SHUTDOWN_DELAY" or "RAFT_QUOTA_COMPACTION"))];
         (server.StartupProbe.PeriodSeconds, server.StartupProbe.FailureThreshold) = (2, 300);
         builder.StatefulSet!.Spec.Template = earlier;
-        builder.PlanStep<Step.Nothing>();
 
-        earlier.SetAnnotation(Labels.TemplateHash, "previous");
-        var updated = ((V1StatefulSet)builder.PlanStep<Step.UpdateObject>().Target).Spec.Template.Spec.Containers[0];
+        var target = (V1StatefulSet)builder.PlanStep<Step.UpdateObject>().Target;
 
+        var updated = target.Spec.Template.Spec.Containers[0];
         Assert.Contains(updated.Env, variable => variable.Name == "RAFT_SHUTDOWN_DELAY");
         Assert.Equal((1, 600), (updated.StartupProbe.PeriodSeconds, updated.StartupProbe.FailureThreshold));
+        Assert.Equal("OnDelete", target.Spec.UpdateStrategy.Type);
+        Assert.Equal(earlier.GetAnnotation(Labels.TemplateHash), target.Spec.Template.GetAnnotation(Labels.TemplateHash));
+        builder.StatefulSet.Spec.Template = target.Spec.Template;
+        builder.PlanStep<Step.Nothing>();
     }
 
     [Fact]

@@ -5,7 +5,7 @@ using Raft.Operator.Planning.Tests.Simulated;
 
 namespace Raft.Operator.Planning.Tests;
 
-/// <summary>The image "1" supports cluster version 9, "new" supports version 10, and "bad" does not start.</summary>
+/// <summary>The image "1" supports cluster version 10, "new" supports version 11, and "bad" does not start.</summary>
 public sealed class UpgradeTests
 {
     private OperatorSimulation _simulation = Settled(replicas: 3);
@@ -25,7 +25,7 @@ public sealed class UpgradeTests
                 "UpdateObject", "DeletePod", "MoveLeader", "DeletePod", "RaiseClusterVersion",
             ],
             _simulation.Steps.Where(step => step.Changes).Select(step => step.EventReason));
-        Assert.Equal((10, "raft-datastore:new"), (Status.ClusterVersion, Status.CurrentImage));
+        Assert.Equal((11, "raft-datastore:new"), (Status.ClusterVersion, Status.CurrentImage));
         Assert.Equal((UpgradeStates.Completed, false), (Status.Upgrade!.State, Status.Upgrade.RollbackPossible));
     }
 
@@ -123,7 +123,7 @@ public sealed class UpgradeTests
     public void A_held_version_permits_a_rollback_and_is_released_without_a_restart()
     {
         Change(spec => (spec.Version, spec.Updates.HoldClusterVersion) = ("new", true));
-        Assert.Equal(("new new new", 9, true), (Versions, Status.ClusterVersion, Status.Upgrade!.RollbackPossible));
+        Assert.Equal(("new new new", 10, true), (Versions, Status.ClusterVersion, Status.Upgrade!.RollbackPossible));
 
         Change(spec => spec.Version = "1");
         Assert.Equal("1 1 1", Versions);
@@ -222,10 +222,10 @@ public sealed class UpgradeTests
         _simulation.RunUntil(() => Versions == "1 1 new");
 
         Change(spec => spec.Updates.Hold = true);
-        Assert.Equal(("1 1 new", 9), (Versions, Status.ClusterVersion));
+        Assert.Equal(("1 1 new", 10), (Versions, Status.ClusterVersion));
 
         Change(spec => spec.Updates.Hold = false);
-        Assert.Equal(("new new new", 10), (Versions, Status.ClusterVersion));
+        Assert.Equal(("new new new", 11), (Versions, Status.ClusterVersion));
     }
 
     [Fact]

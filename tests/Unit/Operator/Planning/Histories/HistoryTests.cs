@@ -97,7 +97,8 @@ public sealed class HistoryTests
             (BlindSpot.SuccessorDeleted, "A standby was promoted by force, and its PVCs were then deleted.", ["force dr", "restore as dr"]),
             (BlindSpot.RestoredUnderAnotherName, "A backup was restored under another name.", ["restore as copy"]),
             (BlindSpot.SourceReleased, "The frozen source of a promoted cluster was released.", ["promote dr", "delete dr", "release db"]),
-            (BlindSpot.EarlierOperator, "A standby was promoted under operator 0.6.0.", ["force dr", "delete dr", "upgrade from 0.6.0"]),
+            (BlindSpot.EarlierOperator, "A standby was promoted by an operator that kept no records.",
+                ["force dr", "delete dr", "upgrade from 0.6.0"]),
         ];
         var rows = File.ReadLines(Repository.Find("docs/explanation/starting.md"))
             .SkipWhile(line => line != "## When the operator cannot know")

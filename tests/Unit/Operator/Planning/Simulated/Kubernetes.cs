@@ -125,7 +125,15 @@ internal sealed class Pod(int ordinal, string uid, V1PodTemplateSpec template, D
     /// <summary>Whether the image exists.</summary>
     public bool CanStart => !LacksImage && !Image.Contains("bad", StringComparison.Ordinal);
 
-    public int MaxClusterVersion => ImageName.VersionOf(Image) switch { "old" => 8, "new" => 10, _ => 9 };
+    /// <summary>The cluster version at which the image starts a cluster, and the highest one that it supports.</summary>
+    public (int Oldest, int Latest) ClusterVersions => ImageName.VersionOf(Image)?.Split('@')[0] switch
+    {
+        "ancient" => (2, 8),
+        "0.8.0" => (2, 9),
+        "0.9.0" or "previous" => (9, 10),
+        "new" => (10, 11),
+        _ => (10, 10),
+    };
 
     public DateTimeOffset CreatedAt { get; } = createdAt;
     public V1PodTemplateSpec Template => template;

@@ -163,6 +163,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
             _formerClusters.Add((former, [.. Voters]));
         LostWrites.AddRange(Acknowledged.Except(writes));
         (Id, LeaderId, Acknowledged) = (cluster, null, writes);
+        ClusterVersion = pod.ClusterVersions.Oldest;
 
         var disk = pod.Claim!.Disk;
         (disk.Cluster, disk.Member, disk.Writes, disk.LastLogTerm, disk.Applied) = (cluster, member, writes, Term, Committed);
@@ -211,12 +212,12 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
                 [.. Corrupt.Select(corrupt => $"{(corrupt == MemberId.None ? "" : $"memberID:{corrupt.Value} ")}alarm:CORRUPT ")],
                 LastLogTerm: disk.LastLogTerm, LastLogIndex: disk.LastLogIndex)
             {
-                ClusterVersion = Math.Min(ClusterVersion, pod.MaxClusterVersion),
+                ClusterVersion = Math.Clamp(ClusterVersion, pod.ClusterVersions.Oldest, pod.ClusterVersions.Latest),
                 IsReady = leader is not null && !TurnsClientsAway(pod),
                 Ailments = ListAilments(id),
                 Standby = standby,
                 DrainingFor = DrainingFor(pod),
-                MaxClusterVersion = pod.MaxClusterVersion,
+                MaxClusterVersion = pod.ClusterVersions.Latest,
             });
     }
 
