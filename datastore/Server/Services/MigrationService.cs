@@ -3,7 +3,6 @@
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 
 namespace Raft.Server.Services;

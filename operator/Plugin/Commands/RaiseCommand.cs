@@ -7,7 +7,6 @@ using Grpc.Core;
 using k8s.Models;
 using Raft.Client.Commands;
 using Raft.Operator.Api;
-using Raft.Operator.Planning;
 using Raft.Operator.Plugin.Runtime;
 
 namespace Raft.Operator.Plugin.Commands;
