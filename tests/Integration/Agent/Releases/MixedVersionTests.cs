@@ -215,7 +215,15 @@ public sealed class MixedVersionTests
         cluster.StartAll();
         await cluster.WaitUntilReadyAsync();
 
-        await RollAsync(cluster, ServerProgram.Raft);
+        foreach (var member in cluster.Members)
+        {
+            await ReplaceAsync(cluster, member, ServerProgram.Raft);
+            await cluster.WaitUntilReadyAsync();
+            var channel = cluster.GetChannel(member);
+            await new KV.KVClient(channel).PutAsync(
+                new() { Key = ByteString.CopyFromUtf8(member.Name) }, await SampleData.LogInAsync(channel));
+            await AssertAllHaveAsync(cluster, await SampleData.DescribeAsync(channel));
+        }
     }
 
     /// <summary>Deletes, revokes and compacts thousands of keys while a client recreates some. Compares hashes all the while.</summary>
