@@ -198,9 +198,13 @@ public sealed class MixedVersionTests
     public async Task A_cluster_that_this_release_has_formed_admits_the_last_release_and_rolls_back_to_it()
     {
         var old = new Release(Release.Tenth).Server;
-        await using var cluster = await LocalCluster.StartAsync(ServerProgram.Raft, size: 3);
+        await using var cluster = await LocalCluster.StartAsync(ServerProgram.Raft, size: 2);
+        var members = new Cluster.ClusterClient(cluster.GetChannel(cluster.Members[0]));
         cluster.Program = old;
         await cluster.AddLearnerAsync();
+        var learner = (await members.MemberListAsync(new())).Members.Single(static member => member.IsLearner);
+        await Until.TrueAsync("the learner is promoted", async () =>
+            await Record.ExceptionAsync(() => members.MemberPromoteAsync(new() { ID = learner.ID }).ResponseAsync) is null);
 
         await RollAsync(cluster, old);
     }
