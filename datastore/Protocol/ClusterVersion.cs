@@ -16,9 +16,6 @@ public static class ClusterVersion
     /// <summary>The lowest version with which the agent and the operator work. The previous release starts its clusters at it.</summary>
     public const uint OldestManaged = 9;
 
-    /// <summary>The first version in which all members check renewals, and issue tokens that can be verified without a table.</summary>
-    public const uint CheckedRenewals = 10;
-
     /// <summary>The highest version that this software supports.</summary>
     public const uint Latest = 10;
 

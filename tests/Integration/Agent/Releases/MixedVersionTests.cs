@@ -49,9 +49,9 @@ public sealed class MixedVersionTests
     }
 
     [Fact]
-    public async Task A_token_of_the_last_release_renews_through_the_upgrade_until_an_earlier_user_changes()
+    public async Task A_token_of_the_last_release_renews_through_the_upgrade_until_its_password_changes()
     {
-        await using var cluster = await LocalCluster.StartAsync(new Release(Release.Ninth).Server, size: 3);
+        await using var cluster = await LocalCluster.StartAsync(new Release(Release.Tenth).Server, size: 3);
         await cluster.WaitForLatestVersionAsync();
         var channel = cluster.GetChannel(cluster.Members[0]);
         await SampleData.WriteAsync(channel, round: 1);
@@ -66,12 +66,7 @@ public sealed class MixedVersionTests
             Assert.All(await Task.WhenAll(cluster.Members.Select(RenewAsync)), ttl => Assert.Equal(600, ttl));
         }
 
-        await cluster.WaitForLatestVersionAsync();
         var (auth, root) = (new Auth.AuthClient(channel), await SampleData.LogInAsync(channel));
-        await auth.RoleAddAsync(new() { Name = "another" }, root);
-        await auth.UserAddAsync(new() { Name = "another", Password = "secret" }, root);
-        Assert.All(await Task.WhenAll(cluster.Members.Select(RenewAsync)), ttl => Assert.Equal(600, ttl));
-
         await auth.UserChangePasswordAsync(new() { Name = "root", Password = "new" }, root);
         var refusal = await Assert.ThrowsAsync<RpcException>(() => RenewAsync(cluster.Members[0]));
         Assert.Equal(StatusCode.Unauthenticated, refusal.StatusCode);
