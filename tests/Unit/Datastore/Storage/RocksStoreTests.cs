@@ -305,11 +305,16 @@ public sealed class RocksStoreTests : OrderedStoreContract, IDisposable
         }
 
         Assert.All(keys, key => Assert.NotNull(store.Get(key))); // caches the blocks
-        var before = BytesRead();
 
-        Assert.All(keys, key => Assert.NotNull(store.Get(key)));
+        // Files would be reopened in every round, whereas the runtime reads on this thread only now and then.
+        var rounds = Enumerable.Range(0, 3).Select(_ =>
+        {
+            var before = BytesRead();
+            Assert.All(keys, key => Assert.NotNull(store.Get(key)));
+            return BytesRead() - before;
+        });
 
-        Assert.InRange(BytesRead() - before, 0, 200); // the counter includes its own file
+        Assert.InRange(rounds.Min(), 0, 200); // the counter includes its own file
     }
 
     [Fact]
