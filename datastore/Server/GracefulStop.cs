@@ -14,7 +14,7 @@ namespace Raft.Server;
 /// repeat only some refused calls: gRPC's C core those above a GOAWAY's ID, and Go those of up to 256 KiB.
 /// </summary>
 internal sealed class GracefulStop(
-    MemberHost host, ConnectionLimiter ports, ClientConnections clients, StopSignals signals, StopProgress progress, PeerEndpoint peers,
+    MemberHost host, ConnectionLimiter ports, AcceptedConnections clients, StopSignals signals, StopProgress progress, PeerEndpoint peers,
     SilentConnections silent, ServerOptions options, TimeProvider time)
 {
     /// <summary>The time after the shutdown timeout in which clients can still receive the errors of their calls.</summary>

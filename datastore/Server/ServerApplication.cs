@@ -155,7 +155,7 @@ internal static class ServerApplication
         services.AddSingleton<SilentConnectionRelief>();
         services.AddHostedService(static provider => provider.GetRequiredService<SilentConnectionRelief>());
         services.AddSingleton<HandshakeTurns>();
-        services.AddSingleton<ClientConnections>();
+        services.AddSingleton<AcceptedConnections>();
         services.AddHostedService<ClientRedirection>();
         services.AddSingleton<ErrorConverter>();
         services.AddSingleton<AuditLog>();

@@ -9,7 +9,7 @@ namespace Raft.Server.Connections;
 /// a Service or a load balancer can route only new connections to another member. Calls in flight continue, and new connections are
 /// accepted, so that the operator and the probes still reach the member.
 /// </summary>
-internal sealed class ClientRedirection(MemberHost host, ClientConnections clients, TimeProvider time, ILogger<ClientRedirection> logger)
+internal sealed class ClientRedirection(MemberHost host, AcceptedConnections clients, TimeProvider time, ILogger<ClientRedirection> logger)
     : BackgroundService
 {
     /// <summary>Limits the handshakes that the healthy members get at once.</summary>

@@ -64,7 +64,7 @@ internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
         _sending = SendAsync();
     }
 
-    /// <summary>Linux knows what has crossed a slow link. Without it, the bytes that the socket has accepted count. Thread-safe.</summary>
+    /// <summary>The bytes that have crossed the link or, outside Linux, those that the socket has accepted. Thread-safe.</summary>
     public Traffic Traffic =>
         OperatingSystem.IsLinux() && _socket.AddressFamily != AddressFamily.Unix && TcpState.TryRead(_socket) is { } state
             ? state.Traffic

@@ -25,7 +25,7 @@ internal static class HandshakeHold
 
         var closing = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(host.Stopping, closing);
-        var client = connection.Features.GetRequiredFeature<ClientConnection>();
+        var client = connection.Features.GetRequiredFeature<AcceptedConnection>();
         client.IsHeld = true;
         var reading = WaitForRequestAsync(input, ended.Token);
         await Task.WhenAny(reading, start.WaitForChangeAsync(StartPhase.CatchingUp, ended.Token));

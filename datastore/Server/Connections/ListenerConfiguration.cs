@@ -72,7 +72,7 @@ internal static class ListenerConfiguration
             if (listener is Listeners.Client or Listeners.ClientHttp)
             {
                 turns = kestrel.ApplicationServices.GetRequiredService<HandshakeTurns>();
-                kestrel.ApplicationServices.GetRequiredService<ClientConnections>().Track(listen);
+                kestrel.ApplicationServices.GetRequiredService<AcceptedConnections>().Track(listen);
             }
 
             if (alsoServesHttp)

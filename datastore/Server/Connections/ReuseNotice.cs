@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Raft.Server.Connections;
 
 /// <summary>
-/// Postpones the requested close of a connection that has just been opened or used, because its next request may be on the way. HTTP/1
+/// Postpones the requested close of a connection that has just been opened or used, because its next request may be in flight. HTTP/1
 /// can announce a close only in a response, so that request is served, and its response is the last. Thread-safe.
 /// </summary>
 internal sealed class ReuseNotice(IConnectionLifetimeNotificationFeature connection, TimeProvider time)

@@ -2,10 +2,10 @@
 
 namespace Raft.Server.Lifecycle;
 
-/// <summary>Tells the log where a stop hangs. Thread-safe.</summary>
+/// <summary>Records the current step of a stop, which is logged if the stop hangs. Thread-safe.</summary>
 internal sealed class StopProgress
 {
-    /// <summary>What the stop is doing, such as "saving the store".</summary>
+    /// <summary>A phrase such as "saving the store".</summary>
     public string Step
     {
         get => Volatile.Read(ref field);

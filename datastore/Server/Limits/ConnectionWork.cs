@@ -3,7 +3,7 @@
 namespace Raft.Server.Limits;
 
 /// <summary>
-/// Counts the calls of one connection whose next step is up to the member. A stop thereby tells a call that takes long from a client that
+/// Counts the calls of one connection whose next step is up to the member. A stop thereby distinguishes a slow call from a client that
 /// has stopped sending or reading. Thread-safe.
 /// </summary>
 internal sealed class ConnectionWork

@@ -10,7 +10,7 @@ namespace Raft.Server.Services;
 
 /// <summary>Implements raft.v1.Bootstrap, which assigns an identity to a member.</summary>
 internal sealed class BootstrapService(
-    MemberHost host, Options.ServerOptions options, StreamedRestore restore, ForcedCluster forced, ClientConnections clients)
+    MemberHost host, Options.ServerOptions options, StreamedRestore restore, ForcedCluster forced, AcceptedConnections clients)
     : Bootstrap.BootstrapBase
 {
     public override Task<IdentityResponse> Identity(IdentityRequest request, ServerCallContext context) =>

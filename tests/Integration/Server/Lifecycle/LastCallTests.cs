@@ -10,7 +10,7 @@ using Raft.Protocol.V1;
 
 namespace Raft.Server.Tests.Lifecycle;
 
-/// <summary>Verifies how a stop treats the calls that take long.</summary>
+/// <summary>Verifies how a stop treats slow calls.</summary>
 public sealed class LastCallTests
 {
     private const string Patient = "--shutdown-timeout=10m";
@@ -110,7 +110,7 @@ public sealed class LastCallTests
         await using var cluster = await LocalCluster.StartAsync(1, Patient);
         var member = cluster.Members[0];
 
-        // Over this link, the next request is nearly always on its way. Unlike HttpClient, this client would not repeat it.
+        // Over this link, the next request is nearly always in flight. Unlike HttpClient, this client would not repeat it.
         await using var link = new TcpRelay(member.ClientPort) { RoundTrip = TimeSpan.FromMilliseconds(50) };
         using var client = new TcpClient(IPAddress.Loopback.ToString(), new Uri(link.Url).Port);
         using var responses = new StreamReader(client.GetStream());

@@ -7,7 +7,7 @@ using Raft.Surroundings.Tests.Trials;
 
 namespace Raft.Surroundings.Tests.Conditions;
 
-/// <summary>Graceful stops beside calls of several kinds and sizes. Over a delayed link, many of them cross the announcement.</summary>
+/// <summary>Graceful stops during calls of several kinds and sizes. Over a delayed link, many of them cross the announcement.</summary>
 internal sealed class DistantStops() : GracefulStops(usesTls: false)
 {
     private static readonly TimeSpan RoundTrip = TimeSpan.FromMilliseconds(50);

@@ -6,20 +6,20 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace Raft.Server.Connections;
 
 /// <summary>The open connections to the client ports. Thread-safe.</summary>
-internal sealed class ClientConnections(TimeProvider time)
+internal sealed class AcceptedConnections(TimeProvider time)
 {
     /// <summary>A stop no longer waits for a client that has neither sent nor read for this long.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly ConcurrentDictionary<ClientConnection, bool> _open = new();
+    private readonly ConcurrentDictionary<AcceptedConnection, bool> _open = new();
 
-    public ICollection<ClientConnection> All => _open.Keys;
+    public ICollection<AcceptedConnection> All => _open.Keys;
 
     public void Track(ListenOptions listen) => listen.Use(next => async connection =>
     {
-        var client = new ClientConnection(connection, time);
+        var client = new AcceptedConnection(connection, time);
         connection.Features.Set(client);
         _open[client] = true;
         try
@@ -63,7 +63,7 @@ internal sealed class ClientConnections(TimeProvider time)
             client.ResetSoon();
     }
 
-    private ICollection<ClientConnection> RedirectAll()
+    private ICollection<AcceptedConnection> RedirectAll()
     {
         var clients = All;
         foreach (var client in clients)
@@ -71,7 +71,7 @@ internal sealed class ClientConnections(TimeProvider time)
         return clients;
     }
 
-    private async Task WaitForEndAsync(IEnumerable<ClientConnection> clients, TimeSpan timeout, CancellationToken cancellation)
+    private async Task WaitForEndAsync(IEnumerable<AcceptedConnection> clients, TimeSpan timeout, CancellationToken cancellation)
     {
         var ended = Task.WhenAll(clients.Select(static client => client.Ended));
         await ended.WaitAsync(timeout, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

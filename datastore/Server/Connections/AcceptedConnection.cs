@@ -8,7 +8,7 @@ using Raft.Server.Limits;
 namespace Raft.Server.Connections;
 
 /// <summary>An open connection to a client port, as a stopping or sick member sees it. It is also a feature of the connection.</summary>
-internal sealed class ClientConnection(ConnectionContext connection, TimeProvider time)
+internal sealed class AcceptedConnection(ConnectionContext connection, TimeProvider time)
 {
     private readonly IConnectionLifetimeNotificationFeature _lifetime =
         connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>();
