@@ -14,8 +14,8 @@ namespace Raft.Server;
 /// repeat only some refused calls: gRPC's C core those above a GOAWAY's ID, and Go those of up to 256 KiB.
 /// </summary>
 internal sealed class GracefulStop(
-    MemberHost host, ConnectionLimiter ports, AcceptedConnections clients, StopSignals signals, StopProgress progress, PeerEndpoint peers,
-    SilentConnections silent, ServerOptions options, TimeProvider time)
+    MemberHost host, ListenSockets sockets, ConnectionLimiter ports, AcceptedConnections clients, StopSignals signals,
+    StopProgress progress, PeerEndpoint peers, SilentConnections silent, ServerOptions options, TimeProvider time)
 {
     /// <summary>The time after the shutdown timeout in which clients can still receive the errors of their calls.</summary>
     private static readonly TimeSpan ErrorDeliveryTime = TimeSpan.FromSeconds(2);
@@ -49,7 +49,8 @@ internal sealed class GracefulStop(
     {
         // The ports close first, so that no client returns to this member.
         progress.Step = "closing the client ports";
-        await ports.CloseClientPortsAsync();
+        await sockets.WaitForEmptyBacklogsAsync();
+        await ports.CloseClientPortsAsync(timeout);
 
         progress.Step = "announcing the stop";
         var notice = clients.RedirectAllAsync(CancellationToken.None);

@@ -59,11 +59,13 @@ internal static class ServerApplication
         var peerCertificates = Load(options.PeerTls, "peer", [.. options.ListenPeerUrls, .. options.AdvertisePeerUrls]);
         var tokens = CreateTokens(options, startLogger);
 
+        var listenSockets = new ListenSockets(options.DeadClientTimeout, TimeProvider.System);
+        builder.Services.AddSingleton(listenSockets);
         builder.WebHost.UseSockets(sockets =>
         {
             sockets.MaxReadBufferSize = options.Memory.SocketBufferBytes;
             sockets.Backlog = ushort.MaxValue; // the kernel applies its own maximum
-            sockets.CreateBoundListenSocket = endpoint => ConnectionSetup.CreateListenSocket(endpoint, options.DeadClientTimeout);
+            sockets.CreateBoundListenSocket = listenSockets.Create;
         });
         CertificateFiles[] certificates = [.. new[] { clientCertificates, peerCertificates }.OfType<CertificateFiles>()];
         builder.WebHost.ConfigureKestrel(kestrel =>

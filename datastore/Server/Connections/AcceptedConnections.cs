@@ -43,13 +43,12 @@ internal sealed class AcceptedConnections(TimeProvider time)
             client.MeasureSilence();
     }
 
-    /// <summary>Waits until each client has left or fallen silent. Call it once, after the ports have closed.</summary>
+    /// <summary>Waits until each client has left or fallen silent. Call it once, after the announcement.</summary>
     public async Task WaitForLastCallsAsync(CancellationToken timeout)
     {
         while (!timeout.IsCancellationRequested)
         {
-            // A connection that was accepted just before its port closed can appear late.
-            var active = RedirectAll().Where(static client => client.MeasureSilence() < SilenceMax).ToList();
+            var active = All.Where(static client => client.MeasureSilence() < SilenceMax).ToList();
             if (active.Count == 0)
                 return;
             await WaitForEndAsync(active, SampleInterval, timeout);

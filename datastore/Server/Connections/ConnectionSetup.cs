@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Raft.Server.Lifecycle;
 using Raft.Server.Limits.Connections;
 using Raft.Server.Tls;
@@ -27,9 +24,6 @@ internal static class ConnectionSetup
     /// before it rejects the request. With a limit of 10,000, an unauthenticated request of 20 kB took two seconds of CPU time.
     /// </summary>
     public const int MetadataCountMax = 1_000;
-
-    /// <summary>The interval of TCP's keep-alive probes, and the range of their number. Linux permits at most 127.</summary>
-    private const int ProbeSeconds = 10, ProbesMin = 6, ProbesMax = 127;
 
     public static void AcceptHeadersOfEtcdClients(this KestrelServerOptions kestrel)
     {
@@ -60,25 +54,6 @@ internal static class ConnectionSetup
             limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(Math.Max(1, interval.TotalSeconds));
             limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(Math.Max(1, timeout.TotalSeconds));
         }
-    }
-
-    /// <summary>
-    /// Creates a listening socket whose connections inherit TCP keep-alive, with etcd's period. HTTP/1 has no pings, so the watch of a
-    /// client that has vanished would otherwise stay until its next event.
-    /// </summary>
-    /// <param name="deadClientTimeout">The kernel must not give up sooner. Zero asks for the longest time that it permits.</param>
-    public static Socket CreateListenSocket(EndPoint endpoint, TimeSpan deadClientTimeout)
-    {
-        var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
-        if (endpoint is IPEndPoint)
-        {
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 30);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, ProbeSeconds);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, CountProbes(deadClientTimeout));
-        }
-
-        return socket;
     }
 
     /// <summary>Closes connections gracefully (see <see cref="GracefulConnection"/>). Call this before TLS is enabled.</summary>
@@ -145,9 +120,6 @@ internal static class ConnectionSetup
         if (await HandshakeHold.WaitAsync(connection, input, host))
             await CloseAnnouncement.ServeAsync(connection, next);
     }
-
-    private static int CountProbes(TimeSpan timeout) =>
-        timeout == TimeSpan.Zero ? ProbesMax : (int)Math.Clamp(Math.Ceiling(timeout.TotalSeconds / ProbeSeconds), ProbesMin, ProbesMax);
 
     private static async Task ShakeHandsInTurnsAsync(ConnectionContext connection, ConnectionDelegate tls, HandshakeTurns turns)
     {

@@ -108,20 +108,20 @@ public sealed class ChildProcess : IAsyncDisposable
     /// <summary>Sends SIGCONT.</summary>
     public Task ResumeAsync() => SendSignalAsync("CONT");
 
-    public async ValueTask DisposeAsync()
-    {
-        AppDomain.CurrentDomain.ProcessExit -= KillAtExit;
-        await KillAsync();
-        _process.Dispose();
-    }
-
-    private async Task SendSignalAsync(string signal)
+    public async Task SendSignalAsync(string signal)
     {
         if (HasExited)
             return;
         // Use the built-in command, because minimal systems have no kill program.
         using var kill = Process.Start("/bin/sh", ["-c", $"kill -s {signal} {Id}"]);
         await kill.WaitForExitAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        AppDomain.CurrentDomain.ProcessExit -= KillAtExit;
+        await KillAsync();
+        _process.Dispose();
     }
 
     private void KillAtExit(object? sender, EventArgs exit)

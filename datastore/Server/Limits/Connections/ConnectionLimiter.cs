@@ -22,6 +22,7 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
     private readonly CallerAccounts _accounts;
     private readonly List<(EndPoint EndPoint, ListenerLimit Limit, bool IsTls)> _endpoints = [];
     private readonly List<IConnectionListener> _clientListeners = [];
+    private readonly Arrivals _clientArrivals = new();
 
     public ConnectionLimiter(SocketTransportFactory sockets, CallerAccounts accounts, LimitTable limits)
     {
@@ -55,7 +56,10 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
         {
             try
             {
-                await next(connection);
+                var serving = next(connection);
+                if (limit == Clients)
+                    _clientArrivals.Remove();
+                await serving;
             }
             finally
             {
@@ -76,14 +80,18 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
             return new LimitedListener(listener, connection => limit.TryAcquire(connection.RemoteEndPoint));
 
         _clientListeners.Add(listener);
-        return new LimitedListener(listener, connection => TryEnter(connection, isTls));
+        _clientArrivals.Add();
+        return new LimitedListener(listener, connection => TryEnter(connection, isTls), onClosed: _clientArrivals.Remove);
     }
 
-    /// <summary>Refuses further clients. Their open connections stay, and peers and probes can still connect.</summary>
-    public async Task CloseClientPortsAsync()
+    /// <summary>
+    /// Refuses further clients, and waits until the server has begun to serve all accepted ones. Peers and probes can still connect.
+    /// </summary>
+    public async Task CloseClientPortsAsync(CancellationToken timeout)
     {
         foreach (var listener in _clientListeners)
-            await listener.UnbindAsync();
+            await listener.UnbindAsync(CancellationToken.None);
+        await _clientArrivals.WaitForEndAsync(timeout);
     }
 
     /// <summary>The accounts enforce the limit for clients, because they can close a silent connection instead of refusing.</summary>
@@ -98,6 +106,7 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
         }
 
         connection.Features.Set(entry);
+        _clientArrivals.Add();
         return true;
     }
 
@@ -128,7 +137,8 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
         public void Release() => limit.Add(-1);
     }
 
-    private sealed class LimitedListener(IConnectionListener listener, Func<ConnectionContext, bool> admit) : IConnectionListener
+    private sealed class LimitedListener(IConnectionListener listener, Func<ConnectionContext, bool> admit, Action? onClosed = null)
+        : IConnectionListener
     {
         public EndPoint EndPoint => listener.EndPoint;
 
@@ -145,6 +155,7 @@ internal sealed class ConnectionLimiter : IConnectionListenerFactory
                 await connection.DisposeAsync();
             }
 
+            onClosed?.Invoke();
             return null;
         }
 

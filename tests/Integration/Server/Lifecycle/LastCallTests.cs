@@ -2,7 +2,6 @@
 
 using System.Net;
 using System.Net.Sockets;
-using System.Text;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
@@ -15,6 +14,9 @@ public sealed class LastCallTests
 {
     private const string Patient = "--shutdown-timeout=10m";
     private const int BytesPerSecond = 10_000;
+
+    private static readonly byte[] JsonPut =
+        "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 14\r\n\r\n{\"key\":\"YQ==\"}"u8.ToArray();
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -124,8 +126,7 @@ public sealed class LastCallTests
 
         async Task<List<string>> PutAsync()
         {
-            var request = "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 14\r\n\r\n{\"key\":\"YQ==\"}";
-            await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(request), Stop);
+            await client.GetStream().WriteAsync(JsonPut, Stop);
             Assert.Equal("HTTP/1.1 200 OK", await responses.ReadLineAsync(Stop));
             var headers = await ReadToEmptyLineAsync();
             await ReadToEmptyLineAsync(); // the chunks of the body
@@ -139,6 +140,28 @@ public sealed class LastCallTests
                 lines.Add(line);
             return lines;
         }
+    }
+
+    [Fact]
+    public async Task The_requests_on_connections_that_the_member_has_not_accepted_yet_are_served()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, Patient);
+        var member = cluster.Members[0];
+        await member.Process!.SuspendAsync();
+        var clients = Enumerable.Range(0, 100).Select(_ => new TcpClient(IPAddress.Loopback.ToString(), member.ClientPort)).ToList();
+        clients.ForEach(client => client.GetStream().Write(JsonPut));
+
+        // The member finds the signal and the connections at the same time.
+        await member.Process.SendSignalAsync("TERM");
+        await member.Process.ResumeAsync();
+
+        foreach (var client in clients)
+        {
+            using var response = new StreamReader(client.GetStream());
+            Assert.Equal("HTTP/1.1 200 OK", await response.ReadLineAsync(Stop));
+        }
+
+        Assert.Equal(0, await member.Process.WaitForExitAsync());
     }
 
     /// <summary>Starts a put that waits until the write rate has paid for an earlier one.</summary>

@@ -11,7 +11,8 @@ public sealed class ListenSocketTests
     [Fact]
     public void An_accepted_connection_probes_a_silent_client_after_30_seconds_and_does_not_give_up_before_the_timeout()
     {
-        using var listener = ConnectionSetup.CreateListenSocket(new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromMinutes(5));
+        var sockets = new ListenSockets(TimeSpan.FromMinutes(5), TimeProvider.System);
+        using var listener = sockets.Create(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen();
         using var client = new TcpClient();
         client.Connect((IPEndPoint)listener.LocalEndPoint!);
