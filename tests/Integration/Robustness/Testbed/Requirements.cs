@@ -19,7 +19,9 @@ internal static class Requirements
             if ((await Shell.TryAsync(command)).ExitCode != 0)
                 return $"'{command}' fails; install iproute2, iptables and gcc with libc6-dev";
         }
-        var probe = $"rbt-probe-{System.Environment.ProcessId}";
+
+        // Several tests of one process can probe at the same time.
+        var probe = $"rbt-probe-{Guid.NewGuid():N}";
         var (exitCode, output) = await Shell.TryAsync($"ip netns add {probe}");
         await Shell.TryAsync($"ip netns del {probe}");
         return exitCode == 0 ? null : $"cannot create a network namespace: {output.Trim()}";

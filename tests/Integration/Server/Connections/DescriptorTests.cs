@@ -25,10 +25,11 @@ public sealed class DescriptorTests
         await kv.PutAsync(put);
         await new Maintenance.MaintenanceClient(cluster.GetChannel(member)).DefragmentAsync(new()); // opens new files
 
-        var scrape = await Scrape.ReadAsync(listener == "client" ? member.MetricsUrl : member.ClientUrl);
-        Assert.InRange(scrape[$"raft_server_connections_rejected_total{{listener=\"{listener}\"}}"], 1, 600);
+        // The kernel completes a connection before the server accepts or refuses it.
         var warning = $"The limit {listener}_connections has refused 127.0.0.1";
         await Until.TrueAsync("the limit is logged", () => member.Process!.Output.Contains(warning));
+        var scrape = await Scrape.ReadAsync(listener == "client" ? member.MetricsUrl : member.ClientUrl);
+        Assert.InRange(scrape[$"raft_server_connections_rejected_total{{listener=\"{listener}\"}}"], 1, 600);
         leaked.ForEach(static connection => connection.Dispose());
         using var http = new HttpClient();
         await LocalCluster.WaitUntilAsync("new clients are accepted", member, async () =>

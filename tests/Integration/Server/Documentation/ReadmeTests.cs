@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net;
 using System.Net.NetworkInformation;
 using System.Text.RegularExpressions;
 
@@ -47,8 +48,12 @@ public sealed class ReadmeTests : IDisposable
         Assert.False(IsClientPortInUse());
     }
 
-    private static bool IsClientPortInUse() =>
-        IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(listener => listener.Port == 2379);
+    /// <summary>The operator's tests run at the same time, and use this port on other loopback addresses.</summary>
+    private static bool IsClientPortInUse() => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners()
+        .Where(listener => listener.Port == 2379)
+        .Select(listener => listener.Address)
+        .Intersect([IPAddress.Loopback, IPAddress.Any, IPAddress.IPv6Any])
+        .Any();
 
     private ChildProcess Start(string command) =>
         ChildProcess.Start("bash", ["-c", $"cd \"$0\" && exec {command}", Repository.Root], [new("DATA", _data.FullName)]);
