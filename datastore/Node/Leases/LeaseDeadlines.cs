@@ -25,8 +25,10 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
     // finds that the deadline has moved.
     private readonly PriorityQueue<long, long> _schedule = new();
 
-    /// <summary>Whether lease expiry is running, which is the case only on the leader.</summary>
-    public bool IsRunning { get; private set; }
+    private volatile bool _isRunning;
+
+    /// <summary>Whether lease expiry is running, which is the case only on the leader. Any thread may read it.</summary>
+    public bool IsRunning => _isRunning;
 
     /// <summary>The number of scheduled items, including stale ones.</summary>
     public int Scheduled => _schedule.Count;
@@ -57,7 +59,7 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
     public void Start(long now)
     {
         Stop();
-        IsRunning = true;
+        _isRunning = true;
         foreach (var (id, lease) in _leases)
             Start(id, lease, now);
     }
@@ -74,7 +76,7 @@ internal sealed class LeaseDeadlines(long tickMs, LeaseRules rules)
     /// <summary>Stops lease expiry after this member has lost leadership.</summary>
     public void Stop()
     {
-        IsRunning = false;
+        _isRunning = false;
         _schedule.Clear();
     }
 

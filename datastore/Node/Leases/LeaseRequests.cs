@@ -87,12 +87,16 @@ internal sealed class LeaseRequests(
     {
         if (options.LeaseRules.ConfirmsLeadership)
             await reads.WaitAsync(isFromPeer: true, confirmation: confirmation).ConfigureAwait(false);
-        RequirePermission(request);
+
+        // Until its leases run, a new leader's store may lack changes of access, even the start of authentication.
+        var knowsAccess = expiry.IsRunning;
+        if (knowsAccess)
+            RequirePermission(request);
 
         return await inbox.CallAsync<ForwardResponse>(call =>
         {
             // This member may have lost leadership since the ReadIndex round.
-            if (!expiry.IsRunning)
+            if (!expiry.IsRunning || (!knowsAccess && store.Auth.IsEnabled))
                 call.Reject(NodeError.NotLeader, isDefiniteError: true);
             else if (request.LeaseKeepAlive is not null && expiry.IsSuspended)
                 call.Reject(NodeError.RenewalsStopped, isDefiniteError: true);

@@ -104,6 +104,30 @@ public sealed class LeaseConfirmationTests
         Assert.False(waiting.IsCompleted);
     }
 
+    [Fact]
+    public void A_leader_that_replays_the_start_of_authentication_after_a_crash_renews_for_no_stranger()
+    {
+        var cluster = StartWithLease(voters: 1);
+        var member = cluster.Leader;
+        cluster.Complete(member.Node.ProposeAsync(new Command { SetQuota = new() }));
+        cluster.Complete(member.Node.ProposeAsync(new Command { AuthUserAdd = new() { Name = "root" } }));
+        cluster.Complete(member.Node.ProposeAsync(new Command { AuthUserGrantRole = new() { User = "root", Role = "root" } }));
+        cluster.Complete(member.Node.ProposeAsync(new Command { AuthEnable = new() }));
+
+        // The quota is applied in the background, so it holds up the replay.
+        var background = member.BackgroundQueue = new();
+        member.Restart();
+        cluster.Elect();
+        Assert.False(member.Node.Store.Auth.IsEnabled);
+
+        member.BackgroundQueue = null;
+        background.Dequeue()();
+        var renewal = Renew(member);
+        cluster.TickUntil(() => renewal.IsCompleted);
+
+        Assert.IsType<CommandRejectedException>(renewal.Exception?.InnerException);
+    }
+
     private static TestCluster StartWithLease(int voters = 3)
     {
         var cluster = new TestCluster(voters).Elect();
