@@ -161,11 +161,12 @@ public sealed class RestoredState : IDisposable
 
     /// <summary>Turns the store into the durable initial state of a new cluster, and closes it.</summary>
     /// <param name="revisionBump">The amount to add to the revision, or null for a <see cref="RevisionJump"/>.</param>
-    public async Task FormClusterAsync(IReadOnlyList<Member> members, long? revisionBump, string rootUser = "", bool keepsStandby = false)
+    public async Task FormClusterAsync(
+        IReadOnlyList<Member> members, NextHistory history, long? revisionBump, string rootUser = "", bool keepsStandby = false)
     {
         try
         {
-            await InitialState.RestoreAsync(_store, members, Resolve(revisionBump), rootUser, keepsStandby).ConfigureAwait(false);
+            await InitialState.RestoreAsync(_store, members, history, Resolve(revisionBump), rootUser, keepsStandby).ConfigureAwait(false);
         }
         catch (Exception error) when (RestoreErrors.FromStateMachine(error) is { } converted)
         {
@@ -176,10 +177,15 @@ public sealed class RestoredState : IDisposable
     }
 
     /// <summary>Writes the store as a snapshot from which the members of a new cluster can be restored, and closes it.</summary>
+    /// <param name="parent">The cluster ID and the location of the backup, if it has them.</param>
     /// <returns>The revision of the snapshot.</returns>
-    public async Task<long> ExportAsync(Stream destination, long? revisionBump, CancellationToken cancellationToken)
+    public async Task<long> ExportAsync(
+        Stream destination, HistoryAncestor? parent, long? revisionBump, CancellationToken cancellationToken)
     {
-        var revision = await InitialState.RestoreAsync(_store, members: [], Resolve(revisionBump)).ConfigureAwait(false);
+        // The file keeps the voters, so that its restore can notice if the settings omit them.
+        var voters = Read(InitialState.ReadVoters);
+        var history = new NextHistory(ClusterId: 0) { Parent = parent };
+        var revision = await InitialState.RestoreAsync(_store, voters, history, Resolve(revisionBump)).ConfigureAwait(false);
         using (var snapshot = _store.TakeSnapshot())
         {
             await SnapshotWriter.WriteAsync(snapshot, (chunk, _) => destination.WriteAsync(chunk, cancellationToken).AsTask())
@@ -194,7 +200,8 @@ public sealed class RestoredState : IDisposable
     /// <returns>The revision of the snapshot.</returns>
     public async Task<long> ExportForEtcdAsync(Stream destination, long? revisionBump, CancellationToken cancellationToken)
     {
-        _machine.Change(transaction => transaction.ResetForRestore(Resolve(revisionBump)));
+        var bump = Resolve(revisionBump);
+        _machine.Change(transaction => transaction.ResetForRestore(bump));
         using (var view = _machine.OpenView())
         {
             foreach (var chunk in EtcdSnapshotExport.ReadChunks(view, cancellationToken.ThrowIfCancellationRequested))
@@ -258,7 +265,7 @@ public sealed class RestoredState : IDisposable
         return read(view);
     });
 
-    private long Resolve(long? revisionBump) => revisionBump ?? RevisionJump.BumpOf(_machine.Revision, DateTimeOffset.UtcNow);
+    private long Resolve(long? revisionBump) => revisionBump ?? RevisionJump.BumpOf(Position, DateTimeOffset.UtcNow);
 
     private TimedReplay GetTimedReplay(ReplayTarget target) => _timedReplay ??= new(_machine, target.Clone(), _staging);
 

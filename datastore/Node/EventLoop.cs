@@ -10,6 +10,7 @@ using Raft.Node.Migration;
 using Raft.Node.Ports;
 using Raft.Node.Requests;
 using Raft.Node.Snapshots;
+using Raft.Protocol.V1;
 using Raft.Serving;
 using Raft.Serving.Watching;
 
@@ -138,6 +139,9 @@ internal sealed class EventLoop
 
     /// <inheritdoc cref="Node.IsMigrating"/>
     public bool IsMigrating => _applier.Record.ClusterVersion < Protocol.ClusterVersion.Oldest;
+
+    /// <inheritdoc cref="Node.History"/>
+    public HistoryRecord History => _applier.History.Record;
 
     public LeaseRequests Leases { get; }
 

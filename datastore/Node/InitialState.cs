@@ -6,7 +6,9 @@ using Raft.KeyValue.Ports;
 using Raft.Node.Applying;
 using Raft.Node.Membership;
 using Raft.Node.Ports;
+using Raft.Protocol;
 using Raft.Protocol.Etcd;
+using Raft.Protocol.V1;
 using Raft.Serving;
 
 namespace Raft.Node;
@@ -21,22 +23,33 @@ public static class InitialState
     public static EntryId Origin { get; } = new(new Term(1), new LogIndex(1));
 
     /// <summary>Gives imported data a log position, so that it can be restored like the state of a member.</summary>
-    public static void MarkImported(IOrderedStore state)
+    /// <param name="voters">The voters of the cluster that the data comes from.</param>
+    public static void MarkImported(IOrderedStore state, IEnumerable<Member> voters)
     {
         var store = new KeyValueStore(state);
         var transaction = store.Begin();
+        WriteMembers(transaction, voters);
         new AppliedRecord(Origin, Configuration.Empty).Write(transaction);
         store.Commit(transaction);
     }
 
+    /// <summary>Returns the voters that a store has recorded.</summary>
+    public static List<Member> ReadVoters(StoreView view) => [.. MemberDirectory.Read(view).Where(static member => !member.IsLearner)];
+
     /// <summary>
     /// Writes the initial state into an empty store. Idempotent. Each initial member must receive the same list of members.
     /// </summary>
-    public static async Task WriteAsync(IStateStore state, IReadOnlyList<Member> members)
+    /// <param name="history">The record that names the new cluster's history, if it gets one.</param>
+    public static async Task WriteAsync(IStateStore state, IReadOnlyList<Member> members, HistoryRecord? history = null)
     {
         using var store = new ConcurrentStore(state);
-        if (AppliedRecord.Read(store) == AppliedRecord.None)
-            await WriteAsync(state, store, store.Begin(), members).ConfigureAwait(false);
+        if (AppliedRecord.Read(store) != AppliedRecord.None)
+            return;
+
+        var transaction = store.Begin();
+        if (history is not null)
+            HistoryKeeper.Write(transaction, history);
+        await CommitAsync(state, store, transaction, members, ClusterVersion.Oldest).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -50,30 +63,47 @@ public static class InitialState
     /// <returns>The initial revision of the new cluster.</returns>
     /// <exception cref="InvalidDataException">The store does not contain any member state.</exception>
     public static async Task<long> RestoreAsync(
-        IStateStore state, IReadOnlyList<Member> members, long? revisionBump, string rootUser = "", bool keepsStandby = false)
+        IStateStore state, IReadOnlyList<Member> members, NextHistory history, long? revisionBump, string rootUser = "",
+        bool keepsStandby = false)
     {
         using var store = new ConcurrentStore(state);
         if (AppliedRecord.Read(store) == AppliedRecord.None)
             throw new InvalidDataException("it does not contain the state of a member");
 
+        var (earlier, fork) = ReadHistory(store);
         var transaction = store.Begin();
         transaction.ResetForRestore(revisionBump ?? 0, keepsStandby);
         if (revisionBump is null)
             PendingJump.Mark(transaction);
         transaction.GrantRootForRestore(rootUser);
-        await WriteAsync(state, store, transaction, members).ConfigureAwait(false);
+        HistoryKeeper.Write(transaction, history.CreateRecord(earlier, fork, transaction.Revision));
+
+        // A raise would wait for all members, but a quorum must be able to agree on the identity.
+        var version = history.AwaitsId ? ClusterVersion.Histories : ClusterVersion.Oldest;
+        await CommitAsync(state, store, transaction, members, version).ConfigureAwait(false);
         return store.Revision;
     }
 
-    private static async Task WriteAsync(
-        IStateStore state, ConcurrentStore store, StoreTransaction transaction, IReadOnlyList<Member> members)
+    private static (HistoryRecord Record, StatePosition Position) ReadHistory(ConcurrentStore store)
+    {
+        using var view = store.OpenView();
+        return (HistoryKeeper.Read(view), view.GetPosition());
+    }
+
+    private static async Task CommitAsync(
+        IStateStore state, ConcurrentStore store, StoreTransaction transaction, IReadOnlyList<Member> members, uint version)
+    {
+        WriteMembers(transaction, members);
+        var configuration = new Configuration([.. members.Select(member => new MemberId(member.ID))], []);
+        new AppliedRecord(Origin, configuration) { ClusterVersion = version }.Write(transaction);
+        store.Commit(transaction);
+        await state.FlushAsync().ConfigureAwait(false);
+    }
+
+    private static void WriteMembers(StoreTransaction transaction, IEnumerable<Member> members)
     {
         var directory = new MemberDirectory();
         directory.Set(members);
         directory.Write(transaction);
-        var configuration = new Configuration([.. members.Select(member => new MemberId(member.ID))], []);
-        new AppliedRecord(Origin, configuration).Write(transaction);
-        store.Commit(transaction);
-        await state.FlushAsync().ConfigureAwait(false);
     }
 }

@@ -74,6 +74,9 @@ public sealed class Node
     /// <summary>Whether the store still records a version below the oldest supported one, which the leader has yet to raise.</summary>
     public bool IsMigrating => _loop.IsMigrating;
 
+    /// <summary>The record that names the history of the data, or an empty one. Do not change it.</summary>
+    public HistoryRecord History => _loop.History;
+
     /// <inheritdoc cref="SpaceGate.IsFull"/>
     public bool AreVolumesFull => _loop.Space.IsFull;
 

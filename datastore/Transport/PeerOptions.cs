@@ -29,6 +29,9 @@ public sealed record PeerOptions
     /// <summary>The peers' data directory IDs. By default, they are recorded in memory only.</summary>
     public PeerDirectories Directories { get; init; } = new(new Dictionary<ulong, ulong>(), static _ => { });
 
+    /// <summary>By default, the member's history has no identity.</summary>
+    public PeerHistories Histories { get; init; } = new(static () => new(), quorum: 1);
+
     /// <summary>The peer URLs that a new member uses until it has received the cluster state.</summary>
     public IReadOnlyDictionary<MemberId, IReadOnlyList<string>> InitialPeers { get; init; } =
         new Dictionary<MemberId, IReadOnlyList<string>>();

@@ -44,7 +44,7 @@ internal sealed class FileRestore(
         var unfinished = Path.Combine(_scratch.Path, "snapshot");
         await using (var file = ScratchFolder.CreatePrivateFile(unfinished))
         {
-            response.Revision = await _state.ExportAsync(file, revisionBump, cancellationToken);
+            response.Revision = await _state.ExportAsync(file, parent: null, revisionBump, cancellationToken);
             file.Flush(flushToDisk: true);
         }
 

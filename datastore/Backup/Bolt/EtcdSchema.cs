@@ -13,6 +13,7 @@ internal static class EtcdSchema
     public const string AuthBucket = "auth";
     public const string UserBucket = "authUsers";
     public const string RoleBucket = "authRoles";
+    public const string MemberBucket = "members";
 
     /// <summary>This server's own bucket. It exists only if there are quotas, and etcd ignores it.</summary>
     public const string QuotaBucket = "raftQuotasV1";
@@ -23,8 +24,8 @@ internal static class EtcdSchema
     private const byte Separator = (byte)'_';
     private const byte TombstoneMark = (byte)'t';
 
-    /// <summary>Buckets that describe the members. They do not apply to a restored cluster, but etcd's tools expect them.</summary>
-    public static IEnumerable<string> ClusterBuckets => ["alarm", "cluster", "members", "members_removed"];
+    /// <summary>Further buckets about the members. They do not apply to a restored cluster, but etcd's tools expect them.</summary>
+    public static IEnumerable<string> ClusterBuckets => ["alarm", "cluster", "members_removed"];
 
     public static ReadOnlySpan<byte> FinishedCompaction => "finishedCompactRev"u8;
 

@@ -4,6 +4,7 @@ using System.Text;
 using Google.Protobuf;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
+using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.Backup.Bolt.EtcdSchema;
@@ -12,7 +13,7 @@ namespace Raft.Backup.Bolt;
 
 /// <summary>
 /// Converts a view of the store to an etcd snapshot: a bbolt file, followed by its SHA-256 checksum. The snapshot contains the keys with
-/// their history, the leases, users, roles and quotas. etcd's format cannot represent client sessions.
+/// their history, the leases, users, roles, quotas and voters. etcd's format cannot represent client sessions.
 /// </summary>
 public static class EtcdSnapshotExport
 {
@@ -71,6 +72,7 @@ public static class EtcdSnapshotExport
         new(UserBucket, SortByName(view.Auth.Users, name => ToBackend(view.Auth.FindUser(name)!))),
         new(RoleBucket, SortByName(
             view.Auth.Roles, name => new RoleRecord { Name = name, Permissions = { view.Auth.PermissionsOf(name)! } })),
+        new(MemberBucket, InitialState.ReadVoters(view).Select(EtcdMembers.Encode).Order(ByKey)),
         .. ClusterBuckets.Select(static name => new BoltBucket(name, [])),
         .. GetQuotas([.. view.Quotas()]),
     ];

@@ -18,6 +18,9 @@ public static class EtcdSnapshotImport
     /// <summary>The maximum size of a lease, user or role. A decoded record needs many times more memory than its encoding.</summary>
     private const int RecordBytesMax = 1024 * 1024;
 
+    /// <summary>Far more members than a cluster has.</summary>
+    private const int MembersMax = 64;
+
     /// <param name="start">The first bytes of a file; at least 20.</param>
     public static bool IsEtcdSnapshot(ReadOnlySpan<byte> start) => BoltMeta.HasMagic(start);
 
@@ -49,8 +52,15 @@ public static class EtcdSnapshotImport
         import.Complete(
             isAuthEnabled: Find(reader, AuthBucket, AuthEnabled) is not (null or [0]),
             authRevision: Find(reader, AuthBucket, AuthRevision) is { } number ? (ulong)DecodeNumber(number) : 0);
-        InitialState.MarkImported(store);
+        InitialState.MarkImported(store, ReadVoters(reader));
     }
+
+    private static IEnumerable<Member> ReadVoters(BoltReader reader) => (reader.FindBucket(MemberBucket) ?? [])
+        .Take(MembersMax)
+        .Where(static element => element.Value.Length <= RecordBytesMax)
+        .Select(EtcdMembers.Decode)
+        .Where(static member => !member.IsLearner)
+        .DistinctBy(static member => member.ID);
 
     /// <remarks>Treats an unfinished compaction as complete, because etcd may already have deleted some of the versions.</remarks>
     private static long ReadCompactedRevision(BoltReader reader)

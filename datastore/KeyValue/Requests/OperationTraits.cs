@@ -91,7 +91,7 @@ public readonly record struct OperationTraits(
 
         Operation.MemberAttributes =>
             new(AppliedBy.Node, RefusedOn.None, DataChange.None, OperationCost.Small, ChangesAccess: false, OnLearner: true),
-        Operation.MemberUpdate or Operation.RaiseClusterVersion =>
+        Operation.MemberUpdate or Operation.RaiseClusterVersion or Operation.BeginHistory =>
             new(AppliedBy.Node, RefusedOn.None, DataChange.None, OperationCost.Small, ChangesAccess: false, OnLearner: false),
 
         // The node stops at an operation of a newer version.

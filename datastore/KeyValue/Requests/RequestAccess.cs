@@ -38,7 +38,8 @@ internal readonly struct RequestAccess(AuthState auth, AuthIdentity? identity, I
             or Operation.AuthRoleGrantPermission or Operation.AuthRoleRevokePermission => auth.CheckRoot(identity),
 
         // Members propose these without an identity. The server authorizes the alarms and member updates that clients request.
-        Operation.Alarm or Operation.MemberAttributes or Operation.MemberUpdate or Operation.RaiseClusterVersion => null,
+        Operation.Alarm or Operation.MemberAttributes or Operation.MemberUpdate or Operation.RaiseClusterVersion
+            or Operation.BeginHistory => null,
 
         // A token is only proposed after the password has been verified.
         Operation.GrantToken => null,

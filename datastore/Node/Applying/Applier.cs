@@ -39,7 +39,10 @@ internal sealed class Applier
         _versions = versions;
         Record = ReadRecord();
         directory.Load(store);
+        History.Load(store);
     }
+
+    public HistoryKeeper History { get; } = new();
 
     /// <summary>The last applied entry and the configuration as of that entry.</summary>
     public AppliedRecord Record
@@ -53,6 +56,7 @@ internal sealed class Applier
     {
         _store.Reload();
         _directory.Load(_store);
+        History.Load(_store);
         Record = ReadRecord();
         _watches?.HandleReload();
     }
@@ -93,6 +97,8 @@ internal sealed class Applier
 
                 if (command.RaiseClusterVersion is { } raise)
                     record = record with { ClusterVersion = Math.Max(record.ClusterVersion, raise.Version) };
+                if (command.BeginHistory is { } start)
+                    History.Begin(transaction, start.Id, command.TimeUnixMs);
 
                 var isMemberCommand = !StoreTransaction.IsSupported(command);
                 membersChanged |= isMemberCommand;
@@ -216,7 +222,7 @@ internal sealed class Applier
                     member.PeerURLs.AddRange(update.PeerURLs);
                 });
                 return new MemberUpdateResponse { Members = { _directory.List } };
-            case Command.OperationOneofCase.RaiseClusterVersion:
+            case Command.OperationOneofCase.RaiseClusterVersion or Command.OperationOneofCase.BeginHistory:
                 return new MemberListResponse();
             default:
                 throw new NewerDataException("The log contains a command that this version does not support.");

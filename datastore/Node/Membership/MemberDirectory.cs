@@ -42,11 +42,13 @@ internal sealed class MemberDirectory
     public IReadOnlyDictionary<MemberId, IReadOnlyList<string>> PeerUrls =>
         Members.ToDictionary(member => new MemberId(member.Key), member => (IReadOnlyList<string>)[.. member.Value.PeerURLs]);
 
+    public static IEnumerable<Member> Read(StoreView view) =>
+        view.GetNodeValue(MembersKey) is { } bytes ? MemberListResponse.Parser.ParseFrom(bytes).Members : [];
+
     public void Load(ConcurrentStore store)
     {
         using var view = store.OpenView();
-        var list = view.GetNodeValue(MembersKey) is { } bytes ? MemberListResponse.Parser.ParseFrom(bytes) : new();
-        Members = list.Members.ToImmutableSortedDictionary(member => member.ID, member => member);
+        Set(Read(view));
         Removed = view.GetNodeValue(RemovedKey) is { } removed
             ? [.. Encoding.ASCII.GetString(removed).Split(',', StringSplitOptions.RemoveEmptyEntries).Select(ParseId)]
             : [];

@@ -60,6 +60,7 @@ internal sealed class ArchiveService(
             response.ClusterId = call.Member.Identity.ClusterId;
             response.MemberId = call.Member.Identity.MemberId;
             response.Directories.Add(call.Member.Directories);
+            response.History = call.Member.History;
             response.Applied = view.GetPosition();
             response.FirstIndex = status.LastDiscarded.Next.Value;
             response.FirstIndexInMemory = status.Base.Index.Next.Value;
@@ -95,6 +96,7 @@ internal sealed class ArchiveService(
             Position = position,
             SizeBytes = SnapshotWriter.ArchiveBytes(files) + SHA256.HashSizeInBytes,
             Directories = { call.Member.Directories },
+            History = call.Member.History,
         };
         call.ExpireAfter(TimeSpan.FromHours(1) + TimeSpan.FromSeconds(description.SizeBytes / SnapshotBytesPerSecondMin));
         await call.SendAsync(responses, new() { Description = description });

@@ -99,6 +99,17 @@ internal static class BootstrapCheck
         }
     }
 
+    /// <summary>Whether the other initial members have already formed the cluster, and have never met this one.</summary>
+    public static async Task<bool> IsLateAsync(MemberIdentity identity, PeerOptions peers)
+    {
+        var others = identity.InitialMembers.Where(member => member.Id != identity.MemberId);
+        var responses = await MemberDiscovery.QueryAllAsync([.. others.SelectMany(other => other.PeerUrls)], peers, CancellationToken.None);
+        return responses.Select(peer => peer.Members).Any(cluster =>
+            cluster.ClusterId == identity.ClusterId
+            && cluster.Members.Any(member => member.ClientURLs.Count > 0)
+            && FindProblem(identity.MemberId, cluster) is null);
+    }
+
     /// <summary>
     /// Describes the evidence that this member has been started before, or returns null if there is none. A member has been started before
     /// if it has connected to the peer or published its client URLs. An initial member that is missing from the member list must have been

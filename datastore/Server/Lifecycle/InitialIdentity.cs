@@ -3,6 +3,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Server.Options;
 using Raft.Storage;
@@ -84,6 +85,13 @@ internal static class InitialIdentity
             throw new CannotStartException($"Cannot read the member list from any member of --initial-cluster: {error.Message}");
         }
     }
+
+    /// <summary>Returns a random ID, which is never 0.</summary>
+    public static ulong CreateId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+
+    /// <summary>Begins the history of a cluster that one member forms on its own.</summary>
+    public static NextHistory BeginHistory(MemberIdentity identity) =>
+        new(identity.ClusterId) { Start = (CreateId(), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()) };
 
     /// <summary>Returns the initial members as member list entries.</summary>
     public static IReadOnlyList<Member> GetMembers(MemberIdentity identity) =>

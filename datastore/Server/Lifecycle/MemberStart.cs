@@ -3,6 +3,7 @@
 using System.Threading.Channels;
 using Raft.Consensus;
 using Raft.Node;
+using Raft.Protocol.V1;
 using Raft.Server.Auditing;
 using Raft.Server.BackgroundTasks;
 using Raft.Server.Limits;
@@ -47,17 +48,21 @@ internal static class MemberStart
         var store = directory.OpenStore(MemberConfiguration.CreateStoreOptions(options) with { SpaceWait = spaceWait });
         if (identity.FormedCluster)
         {
-            await InitialState.WriteAsync(store, InitialIdentity.GetMembers(identity));
+            var history = new HistoryRecord { ClusterId = identity.ClusterId, BeganEmpty = true };
+            await InitialState.WriteAsync(store, InitialIdentity.GetMembers(identity), history);
+            recovered = await RestoredTerm.RaiseAsync(recovered, store, identity, connections, time);
         }
 
         RunningMember? member = null;
         var peers = MemberConfiguration.CreatePeerOptions(connections, options, directory) with
         {
             IsMigrating = () => member?.Node.IsMigrating ?? true,
+            Histories = new(() => Describe(member!.Node.History), Quorum.Size(identity.InitialMembers.Count)),
         };
         var inbox = new NodeInbox(
             identity.ClusterId, store, source => removed($"member {source}"),
-            source => failed(LostData.CreateError(identity, options, "was started before", $"member {source}")));
+            source => failed(
+                LostData.CreateError(identity, options, "was started before", $"member {source}", member!.Node.History.AwaitsId)));
         var transport = new PeerTransport(peers, inbox, loggers.CreateLogger<PeerTransport>());
         var loop = new NodeLoop(options.HeartbeatInterval, log);
         var scans = Channel.CreateUnbounded<Action<Action>>();
@@ -130,4 +135,7 @@ internal static class MemberStart
         member.Tasks.Start("Responding to damage", damage.RunAsync);
         return member;
     }
+
+    private static PeerHistory Describe(HistoryRecord history) =>
+        new() { Id = history.Id, AwaitsId = history.AwaitsId, BeganUnixMs = history.BeganUnixMs };
 }

@@ -60,7 +60,7 @@ internal sealed class RunningMember : IAsyncDisposable
             () => node.Members, command => node.ProposeAsync(command));
         Health = new MemberHealth(node, loop, transport, options.ElectionTimeout, _logger);
         Start = new StartProgress(
-            node, new RestoreJump(node, Actions, time), () => IsWaitingForSpace || Space.IsFull, options, time, _logger);
+            node, new RestoreCompletion(node, Actions, time), () => IsWaitingForSpace || Space.IsFull, options, time, _logger);
         AccessChanges = new AccessChanges(node.Store);
         Corruption = new CorruptionCheck(node, Actions, Hashing, transport, identity.MemberId, loggers.CreateLogger<CorruptionCheck>());
     }
@@ -109,6 +109,9 @@ internal sealed class RunningMember : IAsyncDisposable
 
     /// <summary>The IDs of this member's data directory and of those of its peers, by member ID.</summary>
     public Dictionary<ulong, ulong> Directories => new(_transport.KnownDirectories) { [Identity.MemberId] = Identity.DirectoryId };
+
+    /// <summary>Null if an earlier release has formed the cluster. A record in its data is then that of another cluster.</summary>
+    public HistoryRecord? History => Node.History is var record && record.ClusterId == Identity.ClusterId ? record : null;
 
     /// <inheritdoc cref="NodeLoop.LateHeartbeats"/>
     public long LateHeartbeats => _loop.LateHeartbeats;

@@ -23,6 +23,7 @@ internal static class StandbyDescription
             NowUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
             CompactedRevision = view.CompactedRevision,
             ClusterVersion = member.Node.ClusterVersion,
+            HistoryId = member.History?.Id ?? 0,
         };
     }
 }

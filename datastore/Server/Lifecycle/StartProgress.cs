@@ -12,7 +12,7 @@ namespace Raft.Server.Lifecycle;
 /// </summary>
 /// <param name="isFull">Whether the member's volume is full.</param>
 internal sealed class StartProgress(
-    Node.Node node, RestoreJump jump, Func<bool> isFull, ServerOptions options, TimeProvider time, ILogger logger)
+    Node.Node node, RestoreCompletion restore, Func<bool> isFull, ServerOptions options, TimeProvider time, ILogger logger)
 {
     private const int ElectionTimeoutsMin = 3;
 
@@ -70,7 +70,7 @@ internal sealed class StartProgress(
     private async Task CatchUpAsync(CancellationToken stop)
     {
         await node.CatchUpAsync();
-        await jump.CompleteAsync(stop);
+        await restore.CompleteAsync(stop);
     }
 
     private async Task<StartPhase> AssessAsync()
@@ -87,7 +87,7 @@ internal sealed class StartProgress(
         // A new member that has applied nothing would serve an empty store, in which authentication is off.
         if (consensus.Applied == LogIndex.Zero || await _accessChanges.HasUnappliedChangeAsync())
             return StartPhase.StuckWithOutdatedAccess;
-        if (_hasReceivedMissedEntries && (status.IsHalted || !jump.IsPending))
+        if (_hasReceivedMissedEntries && (status.IsHalted || !restore.IsPending))
             return StartPhase.Stuck;
 
         // A full volume can keep a change of access out of the log. If the other members work, no repair needs this one.

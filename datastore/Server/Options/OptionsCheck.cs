@@ -167,8 +167,15 @@ internal static class OptionsCheck
         };
 
         // etcd treats its default as unset, and sample files contain it.
-        return options.InitialCluster is not ([] or [("default", "http://localhost:2380")])
-            ? options
-            : options with { InitialCluster = [.. options.AdvertisePeerUrls.Select(url => (options.Name, SettingValues.Canonical(url)))] };
+        if (options.InitialCluster is not ([] or [("default", "http://localhost:2380")]))
+        {
+            return options;
+        }
+
+        return options with
+        {
+            InitialCluster = [.. options.AdvertisePeerUrls.Select(url => (options.Name, SettingValues.Canonical(url)))],
+            OmitsInitialCluster = true,
+        };
     }
 }

@@ -123,6 +123,9 @@ internal sealed record ServerOptions
     /// <inheritdoc cref="Node.NodeOptions.HoldsClusterVersion"/>
     public bool HoldClusterVersion { get; init; }
 
+    /// <summary>Whether the settings list no members, so that <see cref="InitialCluster"/> has only this one.</summary>
+    public bool OmitsInitialCluster { get; init; }
+
     /// <summary>The operator raises the version itself, after it has verified the upgrade.</summary>
     public bool RaisesClusterVersion => InitialClusterState != InitialClusterState.Await;
 

@@ -71,13 +71,15 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, Audi
         }
 
         // The only voter has all committed entries, so it loses no history.
-        var isOnlyVoter = status.Configuration.Voters.SetEquals([new MemberId(host.Identity!.MemberId)]);
-        if (isOnlyVoter && status.Configuration.Learners.Count == 0)
+        var latest = await ReadLatestConfigurationAsync(status);
+        MemberId[] self = [new(host.Identity!.MemberId)];
+        var isOnlyVoter = status.Configuration.Voters.SetEquals(self) && latest.Voters.SetEquals(self);
+        if (isOnlyVoter && latest.Learners.Count == 0)
         {
             return;
         }
 
-        var identity = InitialIdentity.ForOnlyVoter(options, CreateId(), CreateId());
+        var identity = InitialIdentity.ForOnlyVoter(options, InitialIdentity.CreateId(), InitialIdentity.CreateId());
         var request = new ForceNewClusterRequest
         {
             ClusterId = host.Identity!.ClusterId,
@@ -88,8 +90,15 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, Audi
         await host.FormClusterAsync(
             identity, static () => { }, directory => PrepareAsync(directory, identity, request, isListening: false), default);
         audit.AddEvent("ForceNewCluster", host.Require().Node.Store.Revision, request);
+    }
 
-        static ulong CreateId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+    /// <summary>After a crash, only the log may have the latest membership changes.</summary>
+    private async Task<Configuration> ReadLatestConfigurationAsync(ConsensusStatus status)
+    {
+        var unapplied = await host.Require().Node.ReadLogAsync(status.Applied.Next, status.Last.Index, long.MaxValue);
+        return (unapplied?.Entries ?? [])
+            .Where(static entry => entry.Kind == EntryKind.ConfigurationChange)
+            .Aggregate(status.Configuration, static (configuration, entry) => configuration.Apply(ConfigurationChange.Decode(entry.Data)));
     }
 
     private void Check(ForceNewClusterRequest request)
@@ -128,7 +137,9 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, Audi
         var (_, entries) = await member.Node.ReadLogAsync(new(state.Position.LogIndex + 1), new(request.LastLogIndex), long.MaxValue)
             ?? throw BootstrapErrors.Precondition("the log was compacted during the call");
         state.Replay(entries.Select(EntryMapping.ToWire), new ReplayTarget());
-        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), request.Jumps ? null : request.RevisionBump, keepsStandby: true);
+        var history = InitialIdentity.BeginHistory(identity) with { Parent = new() { ClusterId = request.ClusterId }, IsRecovery = true };
+        long? bump = request.Jumps ? null : request.RevisionBump;
+        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), history, bump, keepsStandby: true);
 
         // Check again, because the member may have acknowledged further entries to a leader in the meantime.
         if (!await member.Node.StopIfAsync(status => !isListening || FindProblem(status, request) is null))

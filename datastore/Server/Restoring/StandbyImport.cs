@@ -38,6 +38,7 @@ internal static class StandbyImport
             ContactUnixMs = now,
             CurrentUnixMs = now,
             SourceClusterId = source.ClusterId,
+            SourceHistoryId = source.HistoryId,
             // With a comparison, the cluster starts at the version that the agent needs, instead of waiting for a raise.
             Report = new() { UsersVersion = source.UsersVersion, IsEtcd = source.IsEtcd, Comparison = new() },
         });

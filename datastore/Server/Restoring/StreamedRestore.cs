@@ -119,9 +119,10 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
         BootstrapErrors.CheckRevisionBump(end.RevisionBump);
         state.EnsureReached(target);
         var position = state.Position;
-        var bump = end.Jumps ? RevisionJump.BumpOf(position.Revision, DateTimeOffset.UtcNow) : end.RevisionBump;
+        var bump = end.Jumps ? RevisionJump.BumpOf(position, DateTimeOffset.UtcNow) : end.RevisionBump;
         var keepsStandby = end.KeepsStandby || start.Format == Format.Source;
-        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), bump, end.RootUser, keepsStandby);
+        var history = InitialIdentity.BeginHistory(identity) with { Parent = end.Parent };
+        await state.FormClusterAsync(InitialIdentity.GetMembers(identity), history, bump, end.RootUser, keepsStandby);
         logger.BackupRestored(position.Revision, position.LogIndex, bump);
         return new() { Restored = position };
     }

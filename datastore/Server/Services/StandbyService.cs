@@ -57,7 +57,7 @@ internal sealed class StandbyService(MemberHost host, ServerOptions options, Pro
         RpcErrors.ThrowIfError(status.State.HasSourceAt(status.NowUnixMs) ? StandbyErrors.SourceRuns : null);
 
         var known = Math.Max(status.Header.Revision, status.State.IsStandby ? status.State.Report?.SourceRevision ?? 0 : 0);
-        request.ForcedRevision = RevisionJump.After(known, time.GetUtcNow());
+        request.ForcedRevision = RevisionJump.After(known, status.State.ContactUnixMs, time.GetUtcNow());
         await proposer.ProposeAsync<IMessage>(member, new() { Standby = request }, context);
     }
 

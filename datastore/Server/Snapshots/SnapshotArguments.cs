@@ -5,7 +5,8 @@ namespace Raft.Server.Snapshots;
 /// <summary>Reads a command line as etcdutl does: flags can be anywhere, the last value counts, and an empty one means unset.</summary>
 internal static class SnapshotArguments
 {
-    private static readonly string[] Switches = ["--skip-hash-check", "--mark-compacted", "--dry-run", "--help", "-h", "-?"];
+    private static readonly string[] Switches =
+        ["--skip-hash-check", "--mark-compacted", "--hold-cluster-version", "--dry-run", "--help", "-h", "-?"];
 
     /// <summary>Returns the arguments after the word <c>snapshot</c> with the flags last, or null if they are those of a server.</summary>
     public static string[]? Normalize(string[] arguments)

@@ -3,6 +3,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Raft.Backup;
+using Raft.Client.Commands;
 using Raft.Protocol;
 using Raft.Server.Options;
 
@@ -16,6 +17,8 @@ internal static class SnapshotCommands
 
     /// <summary>Exit code for an invalid snapshot or directory.</summary>
     private const int CannotRestore = 65;
+
+    private const string HoldSetting = "hold-cluster-version";
 
     private static readonly string[] MemberSettings =
         ["name", "data-dir", "initial-cluster", "initial-cluster-token", "initial-advertise-peer-urls", "listen-peer-urls"];
@@ -31,7 +34,7 @@ internal static class SnapshotCommands
         {
             var command = new Command(Name, "Inspects and restores files created by 'etcdctl snapshot save', and salvages data.")
             {
-                Restore(environment, output),
+                Restore(arguments, environment, output),
                 Status(output),
                 Salvage(output, error),
             };
@@ -64,7 +67,7 @@ internal static class SnapshotCommands
         }
     }
 
-    private static Command Restore(Func<string, string?> environment, TextWriter output)
+    private static Command Restore(string[] arguments, Func<string, string?> environment, TextWriter output)
     {
         var settings = SettingList.All.Where(setting => MemberSettings.Contains(setting.Name))
             .ToDictionary(
@@ -81,12 +84,16 @@ internal static class SnapshotCommands
         {
             Description = "Mark all earlier revisions as compacted, so that watchers notice the restore. Requires --bump-revision.",
         };
+        var hold = new Option<bool>("--" + HoldSetting)
+        {
+            Description = "Restore at the cluster version of the previous release, so that the members can return to it.",
+        };
         var command = new Command(
             "restore",
             "Restores a snapshot into a data directory for a new cluster. Run it for each initial member with the same "
             + "settings.")
         {
-            file, configFile, skip, bump, mark, Ignored("--wal-dir"), Ignored("--initial-memory-map-size"), Ignored("--write-out"),
+            file, configFile, skip, bump, mark, hold, Ignored("--wal-dir"), Ignored("--initial-memory-map-size"), Ignored("--write-out"),
         };
         foreach (var setting in settings.Values)
         {
@@ -107,10 +114,15 @@ internal static class SnapshotCommands
                 .. from option in settings.Values.Append(configFile)
                    where parsed.GetValue(option) is not null
                    select $"{option.Name}={parsed.GetValue(option)}",
+                .. parsed.GetValue(hold) ? [hold.Name] : Array.Empty<string>(),
             ];
-            var options = OptionsReader.ReadOnly(MemberSettings, flags, environment);
+            var options = OptionsReader.ReadOnly([.. MemberSettings, HoldSetting], flags, environment);
             var path = parsed.GetValue(file)!;
-            var (identity, revision) = await SnapshotRestore.RunAsync(new(options, path, parsed.GetValue(skip), revisionBump));
+            var restore = new RestoreSettings(options, path, parsed.GetValue(skip), revisionBump)
+            {
+                Command = $"raft-server {Name} {string.Join(' ', arguments.Select(ShellWord.Quote))}",
+            };
+            var (identity, revision) = await SnapshotRestore.RunAsync(restore);
             await output.WriteLineAsync(
                 $"Restored '{path}' at revision {revision} into '{options.DataDirectory}': member {identity.MemberId:x} of the new cluster "
                 + $"{identity.ClusterId:x}.");
@@ -124,6 +136,10 @@ internal static class SnapshotCommands
             else if (revisionBump > 0 && RevisionJump.DescribeLead(revision, DateTimeOffset.UtcNow) is [_, ..] lead)
             {
                 await output.WriteLineAsync($"warning: the bump leads to revision {revision}.{lead} To avoid that, omit the bump.");
+            }
+            else if (revisionBump > 0 && RevisionJump.DescribeShortfall(revision, stored: null, DateTimeOffset.UtcNow) is { } shortfall)
+            {
+                await output.WriteLineAsync($"warning: {shortfall}");
             }
         });
         return command;
@@ -184,9 +200,9 @@ internal static class SnapshotCommands
                 throw new SettingException("Specify the data directory, and either a file or --dry-run.");
             }
 
-            if (parsed.GetValue(bump) is < 0 or > SnapshotSalvage.BumpMax)
+            if (parsed.GetValue(bump) is < 0 or > RevisionJump.BumpMax)
             {
-                throw new SettingException($"--bump-revision must be between 0 and {SnapshotSalvage.BumpMax}.");
+                throw new SettingException($"--bump-revision must be between 0 and {RevisionJump.BumpMax}.");
             }
 
             // Signals are handled only after this action has returned its task.

@@ -3,6 +3,7 @@
 using System.Globalization;
 using Raft.Backup;
 using Raft.Node;
+using Raft.Protocol;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Storage;
@@ -19,7 +20,14 @@ namespace Raft.Server.Snapshots;
 /// The amount to add to the revision. If positive, all earlier revisions are marked as compacted. If null, the revision jumps at the first
 /// start.
 /// </param>
-internal sealed record RestoreSettings(ServerOptions Options, string SnapshotPath, bool SkipHashCheck, long? RevisionBump);
+internal sealed record RestoreSettings(ServerOptions Options, string SnapshotPath, bool SkipHashCheck, long? RevisionBump)
+{
+    /// <summary>The user's command, for errors that offer a corrected one.</summary>
+    public string Command { get; init; } = "raft-server snapshot restore";
+
+    /// <summary>Under a hold, the previous release must be able to run the cluster, so its history gets no identity.</summary>
+    public bool NamesHistory => !Options.HoldClusterVersion;
+}
 
 /// <summary>
 /// Restores a snapshot into the data directory for an initial member of a new cluster. The directory is filled in place, because it
@@ -29,6 +37,7 @@ internal static class SnapshotRestore
 {
     /// <summary>Restores a snapshot and returns the member identity and the restored revision.</summary>
     /// <exception cref="SnapshotException">The snapshot is invalid.</exception>
+    /// <exception cref="SettingException">The settings could split the cluster.</exception>
     /// <exception cref="DataDirectoryException">The directory is in use, or contains the data of a member.</exception>
     /// <exception cref="IOException">A disk operation failed.</exception>
     public static async Task<(MemberIdentity Identity, long Revision)> RunAsync(RestoreSettings settings)
@@ -50,7 +59,7 @@ internal static class SnapshotRestore
 
         try
         {
-            var revision = await FillAsync(directory, identity, snapshot, settings.RevisionBump);
+            var revision = await FillAsync(directory, identity, snapshot, settings);
             await File.WriteAllBytesAsync(Path.Combine(target, DataDirectory.RestoredName), []);
             new RealDisk(existed ? target : Path.GetDirectoryName(target)!).SyncDirectory();
             return (identity, revision);
@@ -63,18 +72,21 @@ internal static class SnapshotRestore
     }
 
     /// <summary>
-    /// Creates an identity in the same way as for a new cluster, except that the IDs also depend on the snapshot and the revision bump. The
-    /// IDs therefore differ from the original cluster's even with the same settings, and members restored with different snapshots or
-    /// revision bumps cannot form a cluster.
+    /// Creates an identity in the same way as for a new cluster, except that the IDs also depend on all that determines the initial state.
+    /// The IDs therefore differ from the original cluster's even with the same settings, and members restored with different snapshots,
+    /// revision bumps or cluster versions cannot form a cluster.
     /// </summary>
-    private static MemberIdentity CreateIdentity(RestoreSettings settings, SnapshotFile snapshot) =>
-        InitialIdentity.ForNewCluster(settings.Options with
-        {
-            InitialClusterToken = string.Create(
-            CultureInfo.InvariantCulture, $"{settings.Options.InitialClusterToken} restored {snapshot.Sha256} {settings.RevisionBump}"),
-        });
+    private static MemberIdentity CreateIdentity(RestoreSettings settings, SnapshotFile snapshot)
+    {
+        var version = settings.NamesHistory ? $" version {ClusterVersion.Histories}" : "";
+        var token = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{settings.Options.InitialClusterToken} restored {snapshot.Sha256} {settings.RevisionBump}{version}");
+        return InitialIdentity.ForNewCluster(settings.Options with { InitialClusterToken = token });
+    }
 
-    private static async Task<long> FillAsync(DataDirectory directory, MemberIdentity identity, SnapshotFile snapshot, long? revisionBump)
+    private static async Task<long> FillAsync(
+        DataDirectory directory, MemberIdentity identity, SnapshotFile snapshot, RestoreSettings settings)
     {
         using var replacement = directory.BeginReplacement(identity, new LogOptions());
         long revision;
@@ -83,7 +95,11 @@ internal static class SnapshotRestore
             await snapshot.LoadAsync(store, CancellationToken.None);
             try
             {
-                revision = await InitialState.RestoreAsync(store, InitialIdentity.GetMembers(identity), revisionBump);
+                SplitCheck.Run(store, settings);
+                var history = settings.NamesHistory
+                    ? new NextHistory(identity.ClusterId) { AwaitsId = true }
+                    : new NextHistory(identity.ClusterId) { Start = (Id: 0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()) };
+                revision = await InitialState.RestoreAsync(store, InitialIdentity.GetMembers(identity), history, settings.RevisionBump);
             }
             catch (InvalidDataException error)
             {
@@ -92,6 +108,11 @@ internal static class SnapshotRestore
         }
 
         directory.Replace(replacement);
+        if (settings.NamesHistory)
+        {
+            directory.RaiseClusterVersion(ClusterVersion.Histories);
+        }
+
         return revision;
 
         string Create(string name) => Directory.CreateDirectory(Path.Combine(replacement.Location, name)).FullName;

@@ -2,6 +2,7 @@
 
 using System.Globalization;
 using Raft.Backup;
+using Raft.Protocol;
 using Raft.Server.Options;
 using Raft.Storage;
 using Raft.Storage.Disk;
@@ -17,8 +18,6 @@ namespace Raft.Server.Snapshots;
 /// <param name="revisionBump">The amount to add to the revision, or null to jump.</param>
 internal sealed class SnapshotSalvage(string directory, string? file, long? revisionBump, TextWriter output, TextWriter error)
 {
-    public const long BumpMax = 1_000_000_000_000;
-
     /// <summary>Holds the copy of the store. It is on the volume of the file, so that the complete file can be moved into place.</summary>
     private readonly string _parent = file is null ? Path.GetTempPath() : Path.GetDirectoryName(Path.GetFullPath(file)) ?? file;
 
@@ -99,10 +98,19 @@ internal sealed class SnapshotSalvage(string directory, string? file, long? revi
 
         File.Move(unfinished, path, overwrite: false);
         new RealDisk(_parent).SyncDirectory();
+        if (revisionBump > 0 && RevisionJump.DescribeShortfall(revision, stored: null, DateTimeOffset.UtcNow) is { } shortfall)
+        {
+            Warn(shortfall);
+        }
+
         return $"Wrote '{path}' with the keys, leases, users, roles and quotas. Client sessions and alarms are not included.\n"
-            + (revisionBump == 0
-                ? $"The file has revision {revision}, with the history. To keep both, also restore it with --bump-revision=0."
-                : $"A cluster that is restored from it starts at revision {revision} or later, without the history.");
+            + revisionBump switch
+            {
+                null => $"A cluster that is restored from it starts at revision {revision} or later, without the history.",
+                0 => $"The file has revision {revision}, with the history. To keep both, also restore it with --bump-revision=0.",
+                _ => $"A cluster that is restored from it starts at revision {revision} or later, without the history. To avoid a jump, "
+                    + "restore it with --bump-revision=0.",
+            };
     }
 
     private static string Describe(MemberIdentity? identity, SalvageSummary summary)

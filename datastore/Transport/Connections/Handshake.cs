@@ -51,21 +51,34 @@ internal static class Handshake
     /// <summary>Throws an exception if the reply is a rejection.</summary>
     /// <exception cref="PeerRejectedException">
     /// The reply is a rejection. Because <see cref="Reason.Removed"/> and <see cref="Reason.DataLost"/> stop this member, these reasons are
-    /// preserved only if the reply carries the expected cluster ID and member ID.
+    /// preserved only if the reply carries the expected cluster ID and member ID, and does not come from another history.
     /// </exception>
     public static void ThrowIfRejected(PeerReply? reply, MemberId expected, PeerOptions options)
     {
-        if (reply?.Rejection is { } rejection)
+        if (reply?.Rejection is not { } rejection)
         {
-            var isIdentified = reply.ClusterId == options.ClusterId && reply.MemberId == expected.Value;
-            var reason = rejection.Reason is Reason.Removed or Reason.DataLost && !isIdentified ? Reason.Unspecified : rejection.Reason;
-            throw new PeerRejectedException(reason, rejection.Message);
+            return;
         }
+
+        if (rejection.Reason is not (Reason.Removed or Reason.DataLost))
+        {
+            throw new PeerRejectedException(rejection.Reason, rejection.Message);
+        }
+
+        if (reply.ClusterId != options.ClusterId || reply.MemberId != expected.Value)
+        {
+            throw new PeerRejectedException(Reason.Unspecified, rejection.Message);
+        }
+
+        throw options.Histories.Believes(expected, reply.History)
+            ? new PeerRejectedException(rejection.Reason, rejection.Message)
+            : new PeerRejectedException(
+                Reason.WrongIdentity, $"the peer may be left over from another restore, and says: {rejection.Message}");
     }
 
     /// <summary>Checks the caller's first frame.</summary>
     /// <exception cref="PeerRejectedException">
-    /// The caller intended to connect to a different member or cluster, is incompatible, has been removed, or has lost its data.
+    /// The caller intended to connect to a different member, cluster or history, is incompatible, has been removed, or has lost its data.
     /// </exception>
     /// <exception cref="IOException">The caller's data directory ID cannot be recorded.</exception>
     public static void CheckCaller(PeerFrame hello, PeerOptions options, IPeerInbox inbox)
@@ -79,6 +92,12 @@ internal static class Handshake
         if (hello.To != options.Self.Value)
         {
             throw new PeerRejectedException(Reason.WrongIdentity, $"this is member {options.Self}, not {new MemberId(hello.To)}");
+        }
+
+        // This comes before the directory is recorded, because the caller's machine may be restored later.
+        if (options.Histories.FindConflict(hello, options.DirectoryId) is { } conflict)
+        {
+            throw new PeerRejectedException(Reason.WrongIdentity, conflict);
         }
 
         var caller = new MemberId(hello.From);

@@ -32,6 +32,8 @@ internal static class PeerDialer
             To = expected.Value,
             DirectoryId = options.DirectoryId,
             Versions = PeerVersions.Own(options),
+            History = options.Histories.Own,
+            ExpectedDirectoryId = options.Directories.Of([expected]).GetValueOrDefault(expected.Value),
         };
         var (connection, reply) = await SendHelloAsync(route, hello, Handshake.FrameBytesMax, options, cancellation).ConfigureAwait(false);
         try

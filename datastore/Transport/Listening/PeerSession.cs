@@ -195,6 +195,7 @@ internal sealed class PeerSession(
             (reply.ClusterId, reply.MemberId, reply.DirectoryId) =
                 (member.Options.ClusterId, member.Options.Self.Value, member.Options.DirectoryId);
             reply.Versions = PeerVersions.Own(member.Options);
+            reply.History = member.Options.Histories.Own;
         }
 
         return reply;

@@ -37,7 +37,6 @@ public sealed class MixedVersionTests
         Assert.True(exists, $"{release.Fixture} was missing and has been written; check it in");
     }
 
-    /// <summary>Both releases have the same latest version, so the rollback also works without a hold.</summary>
     [Fact]
     public async Task Upgrades_and_rolls_back_until_the_version_rises()
     {
@@ -45,7 +44,13 @@ public sealed class MixedVersionTests
         await using var cluster = await LocalCluster.StartAsync(old.With(FrequentSnapshots), size: 3);
         await cluster.WaitForLatestVersionAsync();
 
-        await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog, old);
+        await RollAsync(cluster, WithoutSpareLog.With("--hold-cluster-version"), old, WithoutSpareLog);
+        await cluster.WaitForLatestVersionAsync();
+
+        var member = cluster.Members[0];
+        await member.Process!.TerminateAsync();
+        await ReplaceAsync(cluster, member, old);
+        Assert.Equal(76, await member.Process.WaitForExitAsync());
     }
 
     [Fact]
@@ -190,10 +195,10 @@ public sealed class MixedVersionTests
     }
 
     [Fact]
-    public async Task A_cluster_that_this_release_has_formed_admits_the_last_release_and_rolls_back_to_it()
+    public async Task A_cluster_that_this_release_has_formed_under_a_hold_admits_the_last_release_and_rolls_back_to_it()
     {
         var old = new Release(Release.Tenth).Server;
-        await using var cluster = await LocalCluster.StartAsync(ServerProgram.Raft, size: 2);
+        await using var cluster = await LocalCluster.StartAsync(ServerProgram.Raft.With("--hold-cluster-version"), size: 2);
         var members = new Cluster.ClusterClient(cluster.GetChannel(cluster.Members[0]));
         cluster.Program = old;
         await cluster.AddLearnerAsync();

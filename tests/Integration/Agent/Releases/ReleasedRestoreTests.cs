@@ -32,11 +32,11 @@ public sealed class ReleasedRestoreTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_last_release_starts_on_directories_that_this_one_has_restored(bool jumps)
+    public async Task The_last_release_starts_on_directories_that_this_one_has_restored_under_a_hold(bool jumps)
     {
         await using var cluster = new LocalCluster(Last.Server, size: 3);
 
-        await AssertRestoresAsync(Last, ServerProgram.Raft, cluster, jumps);
+        await AssertRestoresAsync(Last, ServerProgram.Raft, cluster, jumps, "--hold-cluster-version");
     }
 
     [Fact]
@@ -70,10 +70,11 @@ public sealed class ReleasedRestoreTests
         return await new TaskRunner(new ScenarioLogger()).RunAsync(task, default);
     }
 
-    private static async Task AssertRestoresAsync(Release source, ServerProgram restorer, LocalCluster cluster, bool jumps)
+    private static async Task AssertRestoresAsync(
+        Release source, ServerProgram restorer, LocalCluster cluster, bool jumps, params string[] flags)
     {
         var before = RevisionJump.RevisionAt(DateTimeOffset.UtcNow);
-        await source.RestoreSnapshotAsync(restorer, cluster, jumps ? [] : ["--bump-revision=0"]);
+        await source.RestoreSnapshotAsync(restorer, cluster, jumps ? flags : [.. flags, "--bump-revision=0"]);
 
         cluster.StartAll();
         await cluster.WaitUntilReadyAsync();

@@ -28,7 +28,7 @@ public sealed class InitialStateTests
         }
 
         await InitialState.RestoreAsync(
-            state, [new Member { ID = 11, Name = "a" }, new Member { ID = 12 }, new Member { ID = 13 }], revisionBump: 0);
+            state, [new Member { ID = 11, Name = "a" }, new Member { ID = 12 }, new Member { ID = 13 }], new(2), revisionBump: 0);
         state.Crash();
 
         using var store = new ConcurrentStore(state);
@@ -54,7 +54,7 @@ public sealed class InitialStateTests
             previous.Commit(transaction);
         }
 
-        await InitialState.RestoreAsync(state, [new Member { ID = 11 }], revisionBump: 0);
+        await InitialState.RestoreAsync(state, [new() { ID = 11 }], new(2), revisionBump: 0);
 
         using var store = new ConcurrentStore(state);
         Assert.Equal(Protocol.ClusterVersion.Oldest, AppliedRecord.Read(store).ClusterVersion);
@@ -64,7 +64,7 @@ public sealed class InitialStateTests
     public async Task Restoring_a_backup_without_member_state_fails()
     {
         using var state = new MemoryState();
-        await Assert.ThrowsAsync<InvalidDataException>(() => InitialState.RestoreAsync(state, [new Member { ID = 11 }], revisionBump: 0));
+        await Assert.ThrowsAsync<InvalidDataException>(() => InitialState.RestoreAsync(state, [new() { ID = 11 }], new(2), revisionBump: 0));
         Assert.Equal(0, state.Batches);
     }
 }

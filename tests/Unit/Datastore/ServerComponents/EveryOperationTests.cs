@@ -24,13 +24,14 @@ public sealed class EveryOperationTests
 
     /// <summary>Their proposers do not read the response, so the leader does not send it.</summary>
     private static readonly Operation[] WithIgnoredResponse =
-        [Operation.MemberAttributes, Operation.RaiseClusterVersion, Operation.SetQuota, Operation.Standby];
+        [Operation.BeginHistory, Operation.MemberAttributes, Operation.RaiseClusterVersion, Operation.SetQuota, Operation.Standby];
 
     private readonly TestCluster _cluster = new TestCluster().Elect();
     private readonly ulong _session;
 
     public EveryOperationTests()
     {
+        _cluster.Complete(_cluster.Leader.Node.RaiseClusterVersionAsync(default));
         Apply(new() { AuthUserAdd = new() { Name = "root", Options = new() { NoPassword = true } } });
         Apply(new() { AuthUserGrantRole = new() { User = "root", Role = "root" } });
         Apply(new() { AuthEnable = new() });
@@ -142,6 +143,7 @@ public sealed class EveryOperationTests
         Operation.LeaseRevoke => new() { LeaseRevoke = new() { ID = LeaseId } },
         Operation.Downgrade => new() { Downgrade = new() { Action = DowngradeRequest.Types.DowngradeAction.Enable, Version = "3.5" } },
         Operation.RaiseRevision => new() { RaiseRevision = new() { Revision = 100 } },
+        Operation.BeginHistory => new() { BeginHistory = new() { Id = 1 } },
         Operation.RaiseClusterVersion => new() { RaiseClusterVersion = new() { Version = ClusterVersion.Oldest } },
         Operation.SetQuota => new() { SetQuota = new() { Prefix = Key, Keys = 10 } },
         Operation.Standby => new() { Standby = new() { Freeze = 1 } },

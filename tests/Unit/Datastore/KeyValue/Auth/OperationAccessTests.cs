@@ -10,7 +10,10 @@ namespace Raft.KeyValue.Tests.Auth;
 public sealed class OperationAccessTests
 {
     private static readonly Operation[] ForAnyone =
-        [Operation.Alarm, Operation.GrantToken, Operation.MemberAttributes, Operation.MemberUpdate, Operation.RaiseClusterVersion];
+    [
+        Operation.Alarm, Operation.BeginHistory, Operation.GrantToken, Operation.MemberAttributes, Operation.MemberUpdate,
+        Operation.RaiseClusterVersion,
+    ];
 
     /// <summary>The keys of a lease or a transaction can need more.</summary>
     private static readonly Operation[] ForUsers =
