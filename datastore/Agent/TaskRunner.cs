@@ -31,6 +31,9 @@ internal sealed class TaskRunner(ILogger logger)
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <inheritdoc cref="BackupRepository.Site"/>
+    public string? Site { get; init; } = Sites.Name(Environment.GetEnvironmentVariable(AgentProtocol.SiteVariable));
+
     public BackupSafeguards Safeguards { get; init; } = new();
 
     public Func<StoreSettings, ILogger, StoreLimits?, IObjectStore> CreateStore { get; init; } = ObjectStoreFactory.Create;
@@ -72,6 +75,10 @@ internal sealed class TaskRunner(ILogger logger)
                 using (var repository = Open(probe.Store))
                     return new() { Contents = await StoreProbe.RunAsync(repository, probe, cancellationToken) };
 
+            case BackupTask { FindsFolder: true } backup:
+                using (var repository = Open(backup.Store, TransferLimits))
+                    return new() { Backup = await HistoryBackup.RunAsync(backup, repository, Time, logger, cancellationToken) };
+
             case BackupTask backup:
                 using (var repository = Open(backup.Store, TransferLimits))
                     return new() { Backup = await new FullBackup(backup, repository, Time, logger).RunAsync(cancellationToken) };
@@ -110,6 +117,11 @@ internal sealed class TaskRunner(ILogger logger)
                     return await restorer.RunAsync(cancellationToken);
                 }
 
+            case ArchiveTask { FindsFolder: true } archive:
+                using (var repository = Open(archive.Store))
+                    await new HistoryArchiver(archive, repository, Report, Time, logger).RunAsync(cancellationToken);
+                return new();
+
             case ArchiveTask archive:
                 using (var repository = Open(archive.Store))
                     await new LogArchiver(archive, repository, Report, Time, logger).RunAsync(cancellationToken);
@@ -146,7 +158,7 @@ internal sealed class TaskRunner(ILogger logger)
     }
 
     public BackupRepository Open(StoreSettings settings, StoreLimits? limits = null) =>
-        new(CreateStore(settings, logger, limits), settings.Encryption) { OnTransfer = OnTransfer };
+        new(CreateStore(settings, logger, limits), settings.Encryption) { OnTransfer = OnTransfer, Site = Site };
 
     /// <summary>A rollback that fails can have written some of its keys.</summary>
     private AgentResult Fail(AgentFailure failure) => new() { Failure = failure, Rollback = _status.Rollback };

@@ -17,6 +17,9 @@ public static class AgentProtocol
     /// <summary>The variable with the Unix time in seconds after which a Job must not begin its task.</summary>
     public const string ExpiryVariable = "RAFT_AGENT_EXPIRY";
 
+    /// <summary>The variable with the certificates of the API server's CA, which tell one Kubernetes cluster from another.</summary>
+    public const string SiteVariable = "RAFT_AGENT_SITE_CA";
+
     public const int StatusPort = 8080;
 
     public const string StatusPath = "/status";

@@ -58,6 +58,9 @@ public sealed record BackupResult
     public required string Member { get; init; }
 
     public required string SoftwareVersion { get; init; }
+
+    /// <summary>The folder of another history that has been written under this name since the previous backup.</summary>
+    public string? Rival { get; init; }
 }
 
 /// <param name="Seconds">Duration of the restore, which is an estimate of the recovery time.</param>
@@ -96,4 +99,10 @@ public sealed record RestoreResult(string Uri, long LogIndex, long Revision, str
 {
     /// <summary>Revision of the restored state in the original cluster.</summary>
     public long OriginalRevision { get; init; }
+
+    /// <summary>The time up to which the state has the original's writes. Null if the data has no times.</summary>
+    public DateTimeOffset? StateAt { get; init; }
+
+    /// <summary>Set if the bump ends below revisions that clients may have seen.</summary>
+    public string? BumpWarning { get; init; }
 }

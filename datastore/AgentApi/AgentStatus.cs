@@ -57,6 +57,9 @@ public sealed record ArchiveProgress(ArchiverState State)
 
     /// <summary>Stored size of the log after <see cref="BackupIndex"/>.</summary>
     public long BytesSinceBackup { get; init; }
+
+    /// <summary>The folder of another history that has been written under this name since the newest backup.</summary>
+    public string? Rival { get; init; }
 }
 
 /// <param name="Bytes">Bytes of the snapshot that have been sent to the member.</param>

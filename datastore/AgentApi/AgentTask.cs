@@ -44,7 +44,11 @@ public sealed record ProbeTask(StoreSettings Store, string Namespace) : AgentTas
 /// <summary>Takes a full backup. If the backup already exists, returns it without contacting the cluster.</summary>
 /// <param name="Members">Client ports of the members. The agent reads from the first one that responds.</param>
 /// <param name="Schedule">The schedule whose retention policy applies to the backup. If null, retention never deletes it.</param>
-public sealed record BackupTask(StoreSettings Store, BackupLocation Backup, MemberAccess Members, string? Schedule = null) : AgentTask;
+public sealed record BackupTask(StoreSettings Store, BackupLocation Backup, MemberAccess Members, string? Schedule = null) : AgentTask
+{
+    /// <summary>Whether the task names only the cluster ID, so that the agent finds the folder of the cluster's history.</summary>
+    public bool? FindsFolder { get; init; }
+}
 
 /// <summary>Copies a full backup to the same location in another store, encrypted with the key of that store.</summary>
 public sealed record CopyTask(StoreSettings Store, BackupLocation Backup, StoreSettings Destination) : AgentTask;
@@ -98,4 +102,8 @@ public sealed record RestoreTask(
 /// <param name="DelayMax">Maximum time for which the agent collects entries before it uploads them.</param>
 /// <param name="Schedule">The schedule whose retention policy applies to the log. If null, the policy of any schedule applies.</param>
 public sealed record ArchiveTask(
-    StoreSettings Store, ClusterLocation Cluster, MemberAccess Members, TimeSpan DelayMax, string? Schedule = null) : AgentTask;
+    StoreSettings Store, ClusterLocation Cluster, MemberAccess Members, TimeSpan DelayMax, string? Schedule = null) : AgentTask
+{
+    /// <inheritdoc cref="BackupTask.FindsFolder"/>
+    public bool? FindsFolder { get; init; }
+}

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Globalization;
+
 namespace Raft.AgentApi;
 
-/// <summary>Identifies the objects of one cluster in a store. Their names start with <c>NAMESPACE/NAME/CLUSTER-ID/</c>.</summary>
+/// <summary>Identifies the folder of one history in a store. Its objects are under <c>NAMESPACE/NAME/CLUSTER-ID/</c>.</summary>
 /// <param name="ClusterId">
 /// The hexadecimal cluster ID, as in the status of the RaftCluster. A later history of that ID has a suffix, starting with <c>.2</c>.
 /// </param>
@@ -10,6 +12,16 @@ public sealed record ClusterLocation(string Namespace, string Name, string Clust
 {
     /// <summary>Returns the ID that the members report.</summary>
     public string GetIdOfMembers() => ClusterId.Split('.')[0];
+
+    /// <summary>Returns 1 for the first history of the ID, and the suffix for a later one.</summary>
+    public int GetNumber() =>
+        ClusterId.Split('.') is [_, var suffix] && int.TryParse(suffix, CultureInfo.InvariantCulture, out var number) ? number : 1;
+
+    /// <summary>Returns the folder of another history with this ID.</summary>
+    public ClusterLocation WithNumber(int number) => this with
+    {
+        ClusterId = number == 1 ? GetIdOfMembers() : string.Create(CultureInfo.InvariantCulture, $"{GetIdOfMembers()}.{number}"),
+    };
 
     public override string ToString() => $"{Namespace}/{Name}/{ClusterId}";
 }

@@ -15,10 +15,10 @@ public abstract record RestoreOrigin
     public sealed record NamedBackup(BackupLocation Backup, RecoveryPoint? Target = null) : RestoreOrigin;
 
     /// <summary>
-    /// The newest intact backup before the target. The optional values select the cluster that wrote it. If they match several clusters
-    /// with backups, the restore fails with <see cref="AgentFailureReason.InvalidTask"/> and lists them.
+    /// The newest intact backup before the target. The optional values select the history. If they match several, and the target does not
+    /// decide between them, the restore fails with <see cref="AgentFailureReason.InvalidTask"/> and lists them.
     /// </summary>
-    /// <param name="IsOptional">Whether to start empty if the store has nothing under the name, and to follow earlier restores.</param>
+    /// <param name="IsOptional">Whether to start empty if the store has nothing under the name.</param>
     public sealed record NewestBackup(
         RecoveryPoint Target, string? Namespace = null, string? Name = null, string? ClusterId = null, bool IsOptional = false)
         : RestoreOrigin;

@@ -13,6 +13,9 @@ public sealed record StoreContents(IReadOnlyList<StoredCluster> Clusters, int Om
 /// <summary>The number of a cluster's backups, and the times of the first and the last one.</summary>
 public sealed record StoredCluster(ClusterLocation Cluster, int Backups, DateTimeOffset First, DateTimeOffset Last)
 {
+    /// <summary>The size of all objects in the folder.</summary>
+    public long Bytes { get; init; }
+
     /// <summary>The number of keys in the newest readable backup.</summary>
     public long? Keys { get; init; }
 

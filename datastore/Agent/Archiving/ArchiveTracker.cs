@@ -22,6 +22,7 @@ internal sealed class ArchiveTracker(Action<AgentStatus> report, TimeProvider ti
     private ArchiveProgress _progress = new(ArchiverState.Starting) { Since = time.GetUtcNow() };
     private DateTimeOffset _completeAt = time.GetUtcNow();
     private ulong? _chain;
+    private string? _rival;
 
     /// <summary>The most recently written chain and whether it has a full backup. Null before the first upload.</summary>
     public (ulong? Chain, bool HasBase) Current
@@ -37,6 +38,13 @@ internal sealed class ArchiveTracker(Action<AgentStatus> report, TimeProvider ti
     {
         lock (_lock)
             _failures[(int)activity] = failure;
+    }
+
+    /// <inheritdoc cref="ArchiveProgress.Rival"/>
+    public void SetRival(string? folder)
+    {
+        lock (_lock)
+            _rival = folder;
     }
 
     /// <summary>Restores the progress from the stored chain, so that a restart does not reset the reported lag.</summary>
@@ -92,7 +100,7 @@ internal sealed class ArchiveTracker(Action<AgentStatus> report, TimeProvider ti
     {
         lock (_lock)
         {
-            var progress = _progress with { LagSeconds = Math.Max(0, (time.GetUtcNow() - _completeAt).TotalSeconds) };
+            var progress = _progress with { LagSeconds = Math.Max(0, (time.GetUtcNow() - _completeAt).TotalSeconds), Rival = _rival };
             report(new AgentStatus
             {
                 Failure = Array.Find(_failures, static failure => failure is not null),

@@ -22,16 +22,19 @@ internal sealed class LogArchiver(
     private static readonly TimeSpan StatusInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ListingInterval = TimeSpan.FromMinutes(1);
 
+    /// <summary>The search for a rival lists all archives of the name, so its interval doubles up to this.</summary>
+    private static readonly TimeSpan RivalIntervalMax = TimeSpan.FromMinutes(10);
+
     private readonly ArchiveTracker _tracker = new(report, time);
 
     public Task RunAsync(CancellationToken cancellationToken) =>
-        RunTogetherAsync([ArchiveAsync, WatchBackupsAsync, PublishStatusAsync], cancellationToken);
+        RunTogetherAsync([ArchiveAsync, WatchBackupsAsync, WatchRivalsAsync, PublishStatusAsync], cancellationToken);
 
     private async Task ArchiveAsync(CancellationToken cancellationToken)
     {
         var end = await RetryAsync(ArchiveActivity.Listing, () => FindEndAsync(cancellationToken), cancellationToken);
         var batches = Channel.CreateBounded<ArchiveBatch>(QueuedBatchesMax);
-        var follower = new LogFollower(task, end?.Last, batches.Writer, _tracker, time, logger);
+        var follower = new LogFollower(task, end?.Last, end?.Head?.History, batches.Writer, _tracker, time, logger);
         await RunTogetherAsync([follower.RunAsync, token => UploadAsync(batches.Reader, end, token)], cancellationToken);
     }
 
@@ -46,7 +49,7 @@ internal sealed class LogArchiver(
             var segment = await ArchiveSegment.ReadAsync(repository, last.Name, cancellationToken);
             logger.LogInformation("Resuming archiving after index {Index}", chain.Last);
             _tracker.HandleResumed(chain);
-            return new ArchiveEnd(segment, last.Name, chain.Head?.CompleteAt);
+            return new ArchiveEnd(segment, last.Name, chain.Head);
         }
         catch (Exception error) when (error.IsUnreadableObject())
         {
@@ -60,14 +63,18 @@ internal sealed class LogArchiver(
         // A graceful shutdown uploads the entries that have already been received.
         using var drain = new CancellationTokenSource();
         await using var registration = stopping.Register(() => drain.CancelAfter(DrainTimeout));
-        var (chain, head) = (end?.Last.Previous.Chain, new ChainHead(end?.Segment.ToString(), end?.CompleteAt, task.Schedule));
+        var (chain, head) = (end?.Last.Previous.Chain, new ChainHead(end?.Segment.ToString(), end?.Head?.CompleteAt, task.Schedule));
         await foreach (var batch in batches.ReadAllAsync(drain.Token))
         {
             if (chain != batch.Segment.Previous.Chain)
                 (chain, head) = (batch.Segment.Previous.Chain, head with { LastSegment = null, CompleteAt = null });
 
             var stored = await RetryAsync(ArchiveActivity.Uploading, () => WriteSegmentAsync(batch.Segment, drain.Token), drain.Token);
-            head = new ChainHead(stored?.Name.ToString() ?? head.LastSegment, batch.CompleteAt ?? head.CompleteAt, task.Schedule);
+            head = new ChainHead(stored?.Name.ToString() ?? head.LastSegment, batch.CompleteAt ?? head.CompleteAt, task.Schedule)
+            {
+                History = batch.History,
+                Site = repository.Site,
+            };
 
             // Write the head only after the last queued batch, because some stores limit the rate of writes to one name.
             var isHeadWritten = batches.Count == 0 && await TryWriteHeadAsync(batch.Segment.Previous.Chain, head, drain.Token);
@@ -136,6 +143,22 @@ internal sealed class LogArchiver(
         return catalog;
     }
 
+    private async Task WatchRivalsAsync(CancellationToken cancellationToken)
+    {
+        for (var interval = task.DelayMax; ; interval = new[] { 2 * interval, RivalIntervalMax }.Min())
+        {
+            await Task.Delay(interval, time, cancellationToken);
+            try
+            {
+                _tracker.SetRival(await StoreInventory.FindRivalAsync(repository, task.Cluster, cancellationToken));
+            }
+            catch (ObjectStoreException error)
+            {
+                logger.LogWarning("Failed to look for other clusters with this name: {Error}", error.Message);
+            }
+        }
+    }
+
     private async Task PublishStatusAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(StatusInterval, time);
@@ -175,5 +198,5 @@ internal sealed class LogArchiver(
         await Task.WhenAll(running);
     }
 
-    private sealed record ArchiveEnd(ArchiveSegment Last, SegmentName Segment, DateTimeOffset? CompleteAt);
+    private sealed record ArchiveEnd(ArchiveSegment Last, SegmentName Segment, ChainHead? Head);
 }

@@ -13,8 +13,8 @@ namespace Raft.Agent.Archiving;
 /// <summary>Reads the committed log from any member, divides it into batches, and starts a new chain after a gap.</summary>
 /// <param name="resumeAfter">The last segment of the archive, or null to start a new chain.</param>
 internal sealed class LogFollower(
-    ArchiveTask task, ArchiveSegment? resumeAfter, ChannelWriter<ArchiveBatch> batches, ArchiveTracker tracker, TimeProvider time,
-    ILogger logger)
+    ArchiveTask task, ArchiveSegment? resumeAfter, HistoryDescription? archivedHistory, ChannelWriter<ArchiveBatch> batches,
+    ArchiveTracker tracker, TimeProvider time, ILogger logger)
 {
     /// <summary>Minimum number of attempts before a gap is accepted. A Service can route each connection to a different member.</summary>
     private const int GapAttemptsMin = 3;
@@ -35,6 +35,7 @@ internal sealed class LogFollower(
     /// <summary>The position before the pending entries.</summary>
     private ChainPosition? _position = resumeAfter?.Previous.Advance(resumeAfter.Entries);
     private RaftEntry? _lastCommand = FindLastCommand(resumeAfter?.Entries ?? []);
+    private HistoryDescription? _history = archivedHistory;
     private List<RaftEntry> _pending = [];
     private int _pendingBytes;
     private DateTimeOffset? _completeAt;
@@ -82,7 +83,7 @@ internal sealed class LogFollower(
     private static AgentException OtherHistory(ulong index, ulong term) => new(
         AgentFailureReason.MemberRejected,
         $"The log of the member does not continue the archive, which ends with index {index} in term {term}. "
-        + "If the cluster was reset to an earlier state without a new cluster ID, archive it under another prefix.");
+        + "The cluster has begun another history.");
 
     private async Task FollowAsync(int attempt, CancellationToken cancellationToken)
     {
@@ -91,8 +92,11 @@ internal sealed class LogFollower(
         silence.CancelAfter(SilenceTimeout);
 
         var member = new Archive.ArchiveClient(channel);
-        await RequireSameHistoryAsync(member, silence.Token);
-        var start = _position?.Index + 1 ?? FindStart(await member.PositionAsync(new(), cancellationToken: silence.Token));
+        var live = await member.PositionAsync(new(), cancellationToken: silence.Token);
+        _members.CheckClusterId(live.ClusterId);
+        await RequireSameHistoryAsync(member, live, silence.Token);
+        _history = HistoryDescription.From(live.History) ?? _history;
+        var start = _position?.Index + 1 ?? FindStart(live);
         using var call = member.Follow(new FollowRequest { StartIndex = start }, cancellationToken: silence.Token);
         while (await call.ResponseStream.MoveNext(CancellationToken.None))
         {
@@ -106,13 +110,18 @@ internal sealed class LogFollower(
         throw new AgentException(AgentFailureReason.MemberUnavailable, "The member ended the stream.");
     }
 
-    /// <summary>A cluster that was created again or rewound repeats indexes and terms, but not the times in its commands.</summary>
-    private async Task RequireSameHistoryAsync(Archive.ArchiveClient member, CancellationToken cancellationToken)
+    /// <summary>A cluster that was created again or rewound repeats its identity, indexes and terms, but not its commands' times.</summary>
+    private async Task RequireSameHistoryAsync(Archive.ArchiveClient member, PositionResponse live, CancellationToken cancellationToken)
     {
-        if (_position is null || _lastCommand is not { } archived)
+        if (_position is null)
             return;
-        var live = await ArchiveSources.ReadEntryAsync(member, archived.Index, new(cancellationToken: cancellationToken));
-        if (live is not null && !live.Equals(archived))
+        if (HistoryDescription.Differ(_history?.Id, HistoryDescription.From(live.History)?.Id) || live.CommitIndex < _position.Index)
+            throw OtherHistory(_position.Index, _position.Term);
+        if (_lastCommand is not { } archived)
+            return;
+
+        var same = await ArchiveSources.ReadEntryAsync(member, archived.Index, new(cancellationToken: cancellationToken));
+        if (same is not null && !same.Equals(archived))
             throw OtherHistory(_position.Index, _position.Term);
     }
 
@@ -176,5 +185,5 @@ internal sealed class LogFollower(
         (_position, _pending, _pendingBytes, _flushedAt) = (_position!.Advance(_pending), [], 0, time.GetTimestamp());
     }
 
-    private ArchiveBatch CreateBatch() => new(new ArchiveSegment(_position!, _pending), _completeAt);
+    private ArchiveBatch CreateBatch() => new(new ArchiveSegment(_position!, _pending), _completeAt) { History = _history };
 }

@@ -5,6 +5,7 @@ using Raft.Agent.Layout;
 using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
+using Raft.Node;
 using Raft.Protocol.V1;
 
 namespace Raft.Agent.Backups;
@@ -66,6 +67,7 @@ internal sealed class FullBackup(BackupTask task, BackupRepository repository, T
         // Request the second member's hashes now, because the revision may be compacted during the upload.
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var confirmation = _members.TryHashAsync(Enumerable.Range(attempt + 1, _members.Count - 1), position.Revision, abort.Token);
+        var lastEntryTime = TryReadTimeAsync(new(channel), position.LogIndex, abort.Token);
         List<ReportedHashes> hashes = [];
         try
         {
@@ -86,12 +88,15 @@ internal sealed class FullBackup(BackupTask task, BackupRepository repository, T
                 Data = data,
                 Hashes = hashes,
                 Directories = description.Directories,
+                LastEntryUnixMs = await lastEntryTime,
+                History = HistoryDescription.From(description.History),
+                Site = repository.Site,
             };
         }
         finally
         {
             await abort.CancelAsync();
-            await ((Task)confirmation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(confirmation, lastEntryTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadChunksAsync()
@@ -111,6 +116,20 @@ internal sealed class FullBackup(BackupTask task, BackupRepository repository, T
 
         AgentException Incomplete() =>
             new(AgentFailureReason.MemberUnavailable, $"Member {_members[attempt].Name} sent an incomplete snapshot.");
+    }
+
+    /// <summary>The time of an entry distinguishes a copied disk from its original. A backup is valid without it.</summary>
+    private static async Task<long?> TryReadTimeAsync(Archive.ArchiveClient member, ulong index, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var entry = await ArchiveSources.ReadEntryAsync(member, index, ClusterClient.Options.WithCancellationToken(cancellationToken));
+            return entry is null ? null : OfflineStateMachine.GetTimeUnixMs(entry);
+        }
+        catch (RpcException)
+        {
+            return null;
+        }
     }
 
     /// <remarks>

@@ -75,6 +75,7 @@ internal static class ArchiveCommand
     private static async Task WatchStatusAsync(CommandContext call, TaskRunner runner, CancellationToken stop)
     {
         var wasArchiving = false;
+        string? knownRival = null;
         using var timer = new PeriodicTimer(StatusInterval);
         while (await timer.WaitForNextTickAsync(stop))
         {
@@ -86,6 +87,10 @@ internal static class ArchiveCommand
             if (isArchiving && !wasArchiving)
                 call.Output.Say($"The times since {CommandOutput.Format(status.Archive!.RecoverableFrom)} can be restored");
             wasArchiving = isArchiving;
+
+            if (status.Archive?.Rival is { } rival && rival != knownRival)
+                call.Output.Say(TakeBackupCommand.DescribeRival(rival));
+            knownRival = status.Archive?.Rival;
         }
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
-using Raft.Agent.Backups;
+using Raft.Agent.Histories;
 using Raft.Agent.Layout;
 using Raft.Agent.Members;
 using Raft.AgentApi;
@@ -118,8 +118,8 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
             terminal.Write(text);
     }
 
-    /// <summary>Asks the running cluster for its ID and its log index, and returns the folder of its first history.</summary>
-    public async Task<(ClusterLocation Cluster, ulong LogIndex)> ReadPositionAsync()
+    /// <summary>Asks the running cluster for its position, and returns the folder of the first history with its ID.</summary>
+    public async Task<(ClusterLocation Cluster, PositionResponse Position)> ReadPositionAsync()
     {
         var (group, name, id) = Selection;
         using var members = Members.OpenAll();
@@ -127,48 +127,42 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
             member => new Archive.ArchiveClient(member).PositionAsync(new(), ClusterClient.Options.WithCancellationToken(stop)));
         var cluster = new ClusterLocation(group ?? DefaultNamespace, name ?? DefaultName, $"{position.ClusterId:x}");
         return id is null || id.Split('.')[0] == cluster.ClusterId
-            ? (cluster, position.Applied.LogIndex)
+            ? (cluster, position)
             : throw new FormatException($"--cluster names the ID {id}, but the members have the ID {cluster.ClusterId}");
     }
 
     /// <inheritdoc cref="HistoryFolder"/>
-    public async Task<ClusterLocation> FindHistoryAsync(BackupRepository repository, ClusterLocation first)
-    {
-        using var members = Members.OpenAll();
-        return await new HistoryFolder(repository, members, stop).FindAsync(first);
-    }
+    public Task<ClusterLocation> FindHistoryAsync(BackupRepository repository, ClusterLocation first) =>
+        HistoryFolder.FindAsync(repository, Members, first, terminal, stop);
 
     /// <summary>Returns the clusters with backups in the store that <c>--cluster</c> permits, the most recent first.</summary>
-    public async Task<List<ClusterLocation>> FindClustersAsync(BackupRepository repository)
+    public async Task<List<StoredCluster>> FindClustersAsync(BackupRepository repository)
     {
         var (group, name, id) = Selection;
         var stored = await StoreInventory.ListAsync(repository, group is null ? "" : ObjectNames.GetPrefix(group, name!), stop);
-        return [.. stored.Select(static one => one.Cluster)
-            .Where(one => one.Name == (name ?? one.Name) && one.ClusterId == (id ?? one.ClusterId))];
+        return stored.FindAll(one => (name is null || one.Cluster.Name == name) && (id is null || one.Cluster.ClusterId == id));
+    }
+
+    /// <summary>Selects the name to restore. Unless <c>--cluster</c> has an ID, the restore chooses between its histories.</summary>
+    public async Task<RestoreOrigin.NewestBackup> SelectOriginAsync(BackupRepository repository, RecoveryPoint target)
+    {
+        var found = (await FindClustersAsync(repository)).ConvertAll(static one => one.Cluster);
+        var hasOneName = found.DistinctBy(static one => (one.Namespace, one.Name)).Count() == 1;
+        var cluster = hasOneName ? found[0] : RequireOne(repository, found, backupId: null);
+        return new(target, cluster.Namespace, cluster.Name, Selection.Id);
     }
 
     /// <summary>Selects the only cluster. The most recent of several could have been started empty by mistake.</summary>
     public async Task<ClusterLocation> SelectClusterAsync(BackupRepository repository, string? backupId)
     {
-        var found = await FindClustersAsync(repository);
+        var found = (await FindClustersAsync(repository)).ConvertAll(static one => one.Cluster);
         if (backupId is not null)
         {
             found = await found.ToAsyncEnumerable().Where(async (cluster, token) =>
                 await new BackupFolder(repository, new(cluster, backupId)).FindManifestAsync(token) is not null).ToListAsync(stop);
         }
 
-        return found switch
-        {
-            [var only] => only,
-            [] => throw new AgentException(
-                AgentFailureReason.BackupMissing,
-                $"{DescribeSelection(repository)} has no backup{(backupId is null ? "" : $" {backupId}")}. Check --store and --cluster, "
-                + "and see 'raft-agent list'."),
-            _ => throw new AgentException(
-                AgentFailureReason.InvalidTask,
-                $"The store has backups of several clusters, the most recent first: {string.Join(", ", found)}. Compare them with "
-                + "'raft-agent list', and select one with --cluster."),
-        };
+        return RequireOne(repository, found, backupId);
     }
 
     public string DescribeSelection(BackupRepository repository) =>
@@ -197,6 +191,19 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
             }
         }
     }
+
+    private ClusterLocation RequireOne(BackupRepository repository, List<ClusterLocation> found, string? backupId) => found switch
+    {
+        [var only] => only,
+        [] => throw new AgentException(
+            AgentFailureReason.BackupMissing,
+            $"{DescribeSelection(repository)} has no backup{(backupId is null ? "" : $" {backupId}")}. Check --store and --cluster, "
+            + "and see 'raft-agent list'."),
+        _ => throw new AgentException(
+            AgentFailureReason.InvalidTask,
+            $"The store has backups of several clusters, the most recent first: {string.Join(", ", found)}. Compare them with "
+            + "'raft-agent list', and select one with --cluster."),
+    };
 
     private static string VariableOf(string flag) => VariablePrefix + flag.ToUpperInvariant().Replace('-', '_');
 }

@@ -2,7 +2,6 @@
 
 using System.CommandLine;
 using Raft.Agent.Layout;
-using Raft.AgentApi;
 using Raft.Client.Commands;
 
 namespace Raft.Agent.Commands;
@@ -21,23 +20,27 @@ internal static class ListCommand
     {
         TimeSpan? ageMax = call.Get(AgeMax) is { } text ? TimeArguments.ParseDuration(text) : null;
         using var repository = call.OpenStore();
-        List<ListedCluster> clusters = [];
-        foreach (var cluster in await call.FindClustersAsync(repository))
-            clusters.Add(await ReadAsync(repository, cluster, call.Stop));
+        var stored = await call.FindClustersAsync(repository);
+        var histories = await StoredHistory.ReadAllAsync(repository, stored.Select(static one => one.Cluster), call.Stop);
+        var clusters = histories.Zip(stored, (history, one) => Describe(history) with
+        {
+            StoredBytes = one.Bytes,
+            Uri = repository.Store.GetUri($"{one.Cluster}/"),
+        }).ToList();
 
-        call.Print(
-            new { Clusters = clusters },
-            clusters.Count == 0 ? $"{call.DescribeSelection(repository)} has no backups." : string.Join("\n\n", clusters.Select(Format)));
+        var paragraphs = clusters.Select(Format).DefaultIfEmpty($"{call.DescribeSelection(repository)} has no backups.").ToList();
+        if (stored.CountBy(static one => (one.Cluster.Namespace, one.Cluster.Name)).Any(static name => name.Value > 1))
+            paragraphs.Add("No retention applies to a history that has ended. To delete one, remove its folder.");
+        call.Print(new { Clusters = clusters }, string.Join("\n\n", paragraphs));
         if (ageMax is null || clusters.FirstOrDefault()?.LastVerifiedAgeSeconds <= ageMax.Value.TotalSeconds)
             return 0;
         call.Output.Say($"error: No verified backup is younger than {call.Get(AgeMax)}. Check the runs of 'raft-agent backup'.");
         return AgentCommand.Declined;
     }
 
-    private static async Task<ListedCluster> ReadAsync(BackupRepository repository, ClusterLocation cluster, CancellationToken stop)
+    private static ListedCluster Describe(StoredHistory history)
     {
-        var catalog = await BackupCatalog.ReadAsync(repository, cluster, previous: null, stop);
-        var archive = await LogArchive.ReadAsync(repository, cluster, stop);
+        var (cluster, catalog, archive) = history;
         var verified = catalog.Backups.FirstOrDefault(static backup => backup.Integrity == BackupIntegrity.Verified)?.Manifest.StartedAt;
         var readable =
             from backup in catalog.Backups
@@ -51,7 +54,13 @@ internal static class ListCommand
         var unreadable =
             catalog.Unreadable.Select(static one => new ListedBackup(one.Location.BackupId, one.StoredAt, $"{one.Failure.Reason}"));
         var age = (long?)(DateTimeOffset.UtcNow - verified)?.TotalSeconds;
-        return new($"{cluster}", age, FindPeriods(catalog, archive), [.. readable, .. unreadable]);
+        return new($"{cluster}", age, FindPeriods(catalog, archive), [.. readable, .. unreadable])
+        {
+            History = history.Description?.Id,
+            Parent = history.Ancestors is [var parent, ..] ? parent.Location ?? parent.ClusterId : null,
+            BeganAt = history.BeganAt,
+            ActiveAt = history.ActiveAt,
+        };
     }
 
     /// <summary>Each chain covers the times from its oldest backup to its head. Concurrent archivers can write overlapping ones.</summary>
@@ -91,11 +100,28 @@ internal static class ListCommand
                 CommandOutput.Format(backup.Keys), backup.StoredBytes is { } bytes ? TenantTables.Bytes(bytes) : "-", backup.State,
             }));
         var times = string.Join(", ", periods.DefaultIfEmpty("only those of the backups"));
-        return $"Cluster {cluster.Cluster}\nRestorable times: {times}\n{backups}";
+        var origin = cluster.Parent is null ? "" : $", continuing {cluster.Parent}";
+        var history = $"History: from {CommandOutput.Format(cluster.BeganAt)} to {CommandOutput.Format(cluster.ActiveAt)}{origin}";
+        var size = $"Size: {TenantTables.Bytes(cluster.StoredBytes)} in {cluster.Uri}";
+        return $"Cluster {cluster.Cluster}\n{history}\n{size}\nRestorable times: {times}\n{backups}";
     }
 
     /// <param name="LastVerifiedAgeSeconds">The age of the data in the newest verified backup, or null if there is none.</param>
-    private sealed record ListedCluster(string Cluster, long? LastVerifiedAgeSeconds, List<Period> Restorable, List<ListedBackup> Backups);
+    private sealed record ListedCluster(string Cluster, long? LastVerifiedAgeSeconds, List<Period> Restorable, List<ListedBackup> Backups)
+    {
+        public string? History { get; init; }
+
+        /// <summary>The folder or the cluster ID that the data came from.</summary>
+        public string? Parent { get; init; }
+
+        public DateTimeOffset? BeganAt { get; init; }
+
+        public DateTimeOffset? ActiveAt { get; init; }
+
+        public long StoredBytes { get; init; }
+
+        public string? Uri { get; init; }
+    }
 
     private sealed record Period(DateTimeOffset From, DateTimeOffset To);
 

@@ -4,6 +4,8 @@ using System.CommandLine;
 using Raft.Agent.Layout;
 using Raft.AgentApi;
 using Raft.Client.Commands;
+using Raft.Protocol.V1;
+using Command = System.CommandLine.Command;
 
 namespace Raft.Agent.Commands;
 
@@ -30,9 +32,9 @@ internal static class PrefixRollbackCommand
             throw new FormatException("the prefix is empty; to return all keys to an earlier state, use 'raft-agent restore'");
 
         using var scratch = call.CreateScratch();
-        var (cluster, _) = await call.ReadPositionAsync();
+        var (cluster, position) = await call.ReadPositionAsync();
         var task = await AddStoreAsync(
-            call, new(cluster, call.Members, prefix, target, scratch.Path) { HistoryCommand = "raft-server history" });
+            call, position, new(cluster, call.Members, prefix, target, scratch.Path) { HistoryCommand = "raft-server history" });
         var preview = (await call.RunAsync("comparing", task with { IsPreview = true })).Rollback!;
         var counts = preview.Counts;
         var hasWrites = counts.Created + counts.Changed + counts.Deleted > 0;
@@ -67,8 +69,8 @@ internal static class PrefixRollbackCommand
         }
     }
 
-    /// <summary>Finds the running cluster in the store by its ID, so that the backups of the operator serve too.</summary>
-    private static async Task<RollbackTask> AddStoreAsync(CommandContext call, RollbackTask task)
+    /// <summary>Finds the cluster in the store by its ID or an ancestor's, so that the backups of the operator serve too.</summary>
+    private static async Task<RollbackTask> AddStoreAsync(CommandContext call, PositionResponse position, RollbackTask task)
     {
         if (StoreFlags.Read(call) is null)
             return task;
@@ -76,7 +78,9 @@ internal static class PrefixRollbackCommand
         try
         {
             using var repository = call.OpenStore();
-            if ((await call.FindClustersAsync(repository)).Find(one => one.GetIdOfMembers() == task.Cluster.ClusterId) is not { } any)
+            var ids = (position.History?.Ancestors ?? []).Select(static ancestor => ancestor.ClusterId).Prepend(position.ClusterId);
+            var stored = (await call.FindClustersAsync(repository)).ConvertAll(static one => one.Cluster);
+            if (ids.SelectMany(id => stored.Where(one => one.GetIdOfMembers() == $"{id:x}")).FirstOrDefault() is not { } any)
                 return task;
             var cluster = await call.FindHistoryAsync(repository, any with { ClusterId = task.Cluster.ClusterId });
             var archived = (await LogArchive.ReadAsync(repository, cluster, call.Stop)).Newest?.Head?.CompleteAt;

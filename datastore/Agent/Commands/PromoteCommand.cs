@@ -109,6 +109,8 @@ internal sealed class PromoteCommand(CommandContext call, StandbyCluster standby
             : call.Get(Cancel) && !call.Get(DryRun) ? $"{DescribeSource(result)} {Describe(result)}"
             : Describe(result);
         call.Print(ToJson(result), text);
+        if (result.State.Phase == Phase.Promoted)
+            await MemberListAdvice.ShowAsync(call, standby.Members);
         return 0;
     }
 

@@ -2,14 +2,13 @@
 
 using System.CommandLine;
 using Raft.AgentApi;
+using Raft.Protocol;
 
 namespace Raft.Agent.Commands;
 
 /// <summary>Resolves a target once, and writes its state to a file from which all members of a new cluster are restored.</summary>
 internal static class RestoreFileCommand
 {
-    private const long BumpMax = 1_000_000_000_000;
-
     private static readonly Argument<string> File = new("FILE") { Description = "The snapshot file to create." };
 
     private static readonly Option<string> Backup = new("--backup") { Description = "Restore exactly this backup, without the log." };
@@ -36,26 +35,29 @@ internal static class RestoreFileCommand
             (null, null, _) => null,
             _ => throw new FormatException("give only one of --to, --revision, --backup, and --log-index with a positive number"),
         };
-        if (bump is < 0 or > BumpMax)
-            throw new FormatException($"--bump-revision must be between 0 and {BumpMax}");
+        if (bump is < 0 or > RevisionJump.BumpMax)
+            throw new FormatException($"--bump-revision must be between 0 and {RevisionJump.BumpMax}");
 
         using var repository = call.OpenStore();
-        var cluster = await call.SelectClusterAsync(repository, id);
         RestoreOrigin origin = id is null
-            ? new RestoreOrigin.NewestBackup(target ?? RecoveryPoint.Latest, cluster.Namespace, cluster.Name, cluster.ClusterId)
-            : new RestoreOrigin.NamedBackup(new(cluster, id));
+            ? await call.SelectOriginAsync(repository, target ?? RecoveryPoint.Latest)
+            : new RestoreOrigin.NamedBackup(new(await call.SelectClusterAsync(repository, id), id));
         var task = new RestoreTask(call.Store, origin, new([]), ClusterId: 0, MemberId: 0, bump)
         {
             SnapshotFile = path,
             Command = call.Repeat(without: ["--cluster", TargetFlags.Time.Name, TargetFlags.Revision.Name, LogIndex.Name, Backup.Name]),
         };
         var result = (await call.RunAsync("restoring", task)).Restore!;
-        var next = bump == 0
-            ? "To keep the revision and the history, run 'raft-server snapshot restore --bump-revision=0' there."
-            : $"Run 'raft-server snapshot restore' there. The new cluster starts at revision {result.Revision} or later.";
+        var next = bump switch
+        {
+            null => $"Run 'raft-server snapshot restore' there. The new cluster starts at revision {result.Revision} or later.",
+            0 => "To keep the revision and the history, run 'raft-server snapshot restore --bump-revision=0' there.",
+            _ => $"To start at revision {result.Revision} without a jump, run 'raft-server snapshot restore --bump-revision=0' there.",
+        };
         call.Print(
             new { File = path, Restore = result },
-            $"{path} has the state of revision {result.OriginalRevision}, from {result.Uri}.\nCopy this file to each member. {next}");
+            $"{path} has the state of revision {result.OriginalRevision}, from {result.Uri}.\n"
+            + $"It has the writes up to {CommandOutput.Format(result.StateAt)}.\nCopy this file to each member. {next}");
         return 0;
     }
 

@@ -52,11 +52,13 @@ internal static class TakeBackupCommand
     {
         using var repository = call.OpenStore();
         using var scratch = call.CreateScratch();
-        var (first, index) = await call.ReadPositionAsync();
+        var (first, position) = await call.ReadPositionAsync();
         var cluster = await call.FindHistoryAsync(repository, first);
         await call.RequireKeysAsync(repository, cluster);
+        if (await StoreInventory.FindRivalAsync(repository, cluster, call.Stop) is { } rival)
+            call.Output.Say(DescribeRival(rival));
         var id = $"{DateTime.UtcNow:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
-        var hold = new BackupHold(new(cluster, id), index);
+        var hold = new BackupHold(new(cluster, id), position.Applied.LogIndex);
         await repository.Store.PutAsync(hold.Name, ReadOnlyMemory<byte>.Empty, call.Stop);
         try
         {
@@ -73,6 +75,10 @@ internal static class TakeBackupCommand
     public static string Describe(BackupLocation location, BackupResult backup) =>
         $"Backup {location.BackupId} is verified: revision {backup.Revision}, {backup.Keys} keys, "
         + $"{TenantTables.Bytes(backup.StoredBytes)} in {backup.Uri}";
+
+    public static string DescribeRival(string folder) =>
+        $"warning: another cluster, {folder}, has written under this name since the last backup, so a restore will ask which one you "
+        + "mean. Give one of them another --cluster name.";
 
     private static async Task ReleaseAsync(CommandContext call, BackupRepository repository, BackupHold hold)
     {

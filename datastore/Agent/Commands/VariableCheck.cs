@@ -11,7 +11,10 @@ namespace Raft.Agent.Commands;
 internal static partial class VariableCheck
 {
     private static readonly string[] OfOperator =
-        [AgentProtocol.TaskVariable, AgentProtocol.HomeVariable, AgentProtocol.NamespaceVariable, AgentProtocol.ExpiryVariable];
+    [
+        AgentProtocol.TaskVariable, AgentProtocol.HomeVariable, AgentProtocol.NamespaceVariable, AgentProtocol.ExpiryVariable,
+        AgentProtocol.SiteVariable,
+    ];
 
     /// <summary>Returns the cause and the remedy of each mistake.</summary>
     /// <param name="flags">Those of all commands, because one file of variables can serve several.</param>

@@ -55,7 +55,7 @@ internal sealed class BackgroundComparison(StandbyLink link, ILogger logger)
     }
 
     private static StallException Difference(long revision) =>
-        new($"the keys at revision {revision} differ in the source, so it was restored, replaced or damaged", isDivergence: true);
+        StallException.Diverged($"the keys at revision {revision} differ in the source, so it was restored, replaced or damaged");
 
     private async Task ComparePageAsync(StandbyStatus status, RangeResponse own, CancellationToken stop)
     {

@@ -87,7 +87,7 @@ internal sealed class Importer(ImportTask task, Action<AgentStatus> report, Time
         var origin = Link.Source.Members.CurrentMember;
         using var channel = origin.Open();
         var state = await Link.Source.ReadAsync(channel.CreateCallInvoker(), stop);
-        SourceCluster.RequireCluster(state.Header, start.Source.ClusterId);
+        state.Require(start.Source.ClusterId, start.Source.HistoryId);
         var feed = new RevisionFeed(Link.Source, state, state.Revision, Link.Findings, _spool);
         Link.Revisions.Adopt(feed);
         await feed.Queue.WaitAsync(stop);
@@ -109,7 +109,7 @@ internal sealed class Importer(ImportTask task, Action<AgentStatus> report, Time
     private async Task SendRevisionsAsync(RestoreCall call, RevisionQueue queue, SourceState first, CancellationToken stop)
     {
         var retry = Link.Findings.RetryOf("read the source");
-        var current = (await retry.RunAsync(() => Link.Source.ReadAsync(first.Header.ClusterId, stop), stop)).Revision;
+        var current = (await retry.RunAsync(() => Link.Source.ReadAsync(first, stop), stop)).Revision;
         for (var sent = first.Revision; sent < current || !queue.IsEmpty;)
         {
             await queue.WaitAsync(stop);
@@ -163,6 +163,7 @@ internal sealed class Importer(ImportTask task, Action<AgentStatus> report, Time
             var description = new RestoreSource
             {
                 ClusterId = state.Header.ClusterId,
+                HistoryId = state.HistoryId,
                 BytesInUse = size.DbSizeInUse,
                 UsersVersion = (await Link.SourceUsers.ReadVersionAsync(known: default, stop)).Encoded,
                 IsEtcd = state.IsEtcd,

@@ -3,6 +3,7 @@
 using Raft.Client.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Pair = Raft.Protocol.Etcd.KeyValue;
 
 namespace Raft.Agent.Following;
 
@@ -20,10 +21,11 @@ internal sealed class RaiseFollower(SourceCluster source, StandbyCluster standby
             return null;
         if (!await HasSameKeysAsync(from, to, stop))
             return null;
+        await RequireSameVersionsAsync(from, to, stop);
         return await standby.ChangeAsync(status, new() { Skip = new() { From = from, To = to } }, stop);
     }
 
-    /// <summary>If the source has no later key, its keys are a subset of the standby's, so equal counts prove equal keys.</summary>
+    /// <summary>Within one history, a source without a later key has a subset of the standby's keys.</summary>
     private async Task<bool> HasSameKeysAsync(long own, long ofSource, CancellationToken stop)
     {
         var (first, end) = KeyInterval.All;
@@ -32,5 +34,22 @@ internal sealed class RaiseFollower(SourceCluster source, StandbyCluster standby
         later.Limit = 1;
         var found = await source.Members.CallAsync(member => new KV.KVClient(member).RangeAsync(later, StandbyCluster.Options(stop)));
         return found.Kvs.Count == 0 && found.Count == (await standby.RangeAsync(all, stop)).Count;
+    }
+
+    /// <summary>The jump of a restore looks like a raise, and a source of release 0.9.0 does not name its history.</summary>
+    private async Task RequireSameVersionsAsync(long own, long ofSource, CancellationToken stop)
+    {
+        var wanted = ReadKeys(ofSource, page =>
+            source.Members.CallAsync(member => new KV.KVClient(member).RangeAsync(page, StandbyCluster.Options(stop))));
+        var existing = ReadKeys(own, page => standby.RangeAsync(page, stop));
+        if (await KeyComparison.AlignAsync(wanted, existing).AnyAsync(static key => !Equals(key.Wanted, key.Existing), stop))
+            throw StallException.Diverged($"the source has jumped to revision {ofSource} with other keys, so it was restored");
+    }
+
+    private static IAsyncEnumerable<Pair> ReadKeys(long revision, Func<RangeRequest, Task<RangeResponse>> readAsync)
+    {
+        var (first, end) = KeyInterval.All;
+        var all = new RangeRequest { Key = first, RangeEnd = end, Revision = revision, KeysOnly = true, Serializable = true };
+        return RangePager.ReadAsync(all, readAsync).SelectMany(static page => page.Kvs);
     }
 }

@@ -119,10 +119,7 @@ internal sealed class RevisionCopy(SourceCluster source, StandbyCluster standby,
         {
             var own = await standby.RangeAsync(new() { Key = change.Kv.Key, Revision = applied.Revision, Serializable = true }, stop);
             if (!Equals(own.Kvs.SingleOrDefault(), change.Type == Event.Types.EventType.Delete ? null : change.Kv))
-            {
-                throw new StallException(
-                    $"revision {applied.Revision} differs in the source, so the source was restored or replaced", isDivergence: true);
-            }
+                throw StallException.Diverged($"revision {applied.Revision} differs in the source, so the source was restored or replaced");
         }
     }
 }

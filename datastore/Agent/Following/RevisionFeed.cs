@@ -30,7 +30,7 @@ internal sealed class RevisionFeed : IAsyncDisposable
         _running = Task.Run(() => RunAsync(from, findings));
 
         async Task<ResponseHeader> ReadHeaderAsync(CancellationToken stop) =>
-            _header = (await source.ReadAsync(state.Header.ClusterId, stop)).Header;
+            _header = (await source.ReadAsync(state, stop)).Header;
     }
 
     public RevisionQueue Queue { get; }

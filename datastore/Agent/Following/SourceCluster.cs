@@ -20,16 +20,27 @@ internal sealed record SourceState(ResponseHeader Header, bool IsEtcd, StandbySt
     /// <summary>A source below the oldest managed cluster version could ignore a freeze, or have it lifted by its operator.</summary>
     public bool CanBeFrozen => IsEtcd || Own?.ClusterVersion >= ClusterVersion.OldestManaged;
 
+    /// <summary>The identity of the source's history, or 0 if it has none or is etcd.</summary>
+    public ulong HistoryId => Own?.HistoryId ?? 0;
+
     /// <summary>Requires that this is the cluster whose history the standby has.</summary>
     /// <param name="standby">A status from before the read.</param>
     public SourceState Require(StandbyStatus standby)
     {
-        SourceCluster.RequireCluster(Header, standby.State.SourceClusterId);
+        Require(standby.State.SourceClusterId, standby.State.SourceHistoryId);
         return Revision >= standby.Header.Revision
             ? this
-            : throw new StallException(
-                $"the source has returned to revision {Revision}, before {standby.Header.Revision}, so it was restored",
-                isDivergence: true);
+            : throw StallException.Diverged(
+                $"the source has returned to revision {Revision}, before {standby.Header.Revision}, so it was restored");
+    }
+
+    /// <summary>Requires a cluster and, if both identities are known, a history.</summary>
+    public SourceState Require(ulong clusterId, ulong historyId)
+    {
+        SourceCluster.RequireCluster(Header, clusterId);
+        return HistoryId == historyId || HistoryId == 0 || historyId == 0
+            ? this
+            : throw StallException.Diverged($"the source was restored, and has the history {HistoryId:x} instead of {historyId:x}");
     }
 }
 
@@ -59,7 +70,7 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
         {
             throw new StallException(
                 $"the endpoints lead to cluster {header.ClusterId:x}, but the source was {expected:x}; correct them, unless the source "
-                + "was replaced or recovered");
+                + $"was replaced or recovered. If it was, {StallException.Choices}");
         }
     }
 
@@ -92,14 +103,15 @@ internal sealed class SourceCluster(ClusterClient members) : IDisposable
         return retry.RunAsync(() => ReadAsync(stop), stop);
     }
 
-    public async Task<SourceState> ReadAsync(ulong clusterId, CancellationToken stop)
-    {
-        var state = await ReadAsync(stop);
-        RequireCluster(state.Header, clusterId);
-        return state;
-    }
+    /// <summary>Reads the source in any history, because even a restored one may still be frozen.</summary>
+    public async Task<SourceState> ReadAsync(ulong clusterId, CancellationToken stop) =>
+        (await ReadAsync(stop)).Require(clusterId, historyId: 0);
 
-    /// <inheritdoc cref="SourceState.Require"/>
+    /// <summary>Reads the source, and requires that it still has the history of an earlier read.</summary>
+    public async Task<SourceState> ReadAsync(SourceState earlier, CancellationToken stop) =>
+        (await ReadAsync(stop)).Require(earlier.Header.ClusterId, earlier.HistoryId);
+
+    /// <inheritdoc cref="SourceState.Require(StandbyStatus)"/>
     public async Task<SourceState> ReadAsync(StandbyStatus standby, CancellationToken stop) => (await ReadAsync(stop)).Require(standby);
 
     /// <summary>Reads one member.</summary>

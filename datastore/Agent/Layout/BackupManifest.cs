@@ -34,6 +34,15 @@ internal sealed record BackupManifest : StoredDocument
 
     /// <summary>The IDs of the members' data directories, by member ID. Null or empty before release 0.9.0.</summary>
     public IReadOnlyDictionary<ulong, ulong>? Directories { get; init; }
+
+    /// <summary>The timestamp of the last log entry, or 0 if it has none. Null if the entry could not be read.</summary>
+    public long? LastEntryUnixMs { get; init; }
+
+    /// <summary>Null if release 0.9.0 or an earlier one has formed the cluster.</summary>
+    public HistoryDescription? History { get; init; }
+
+    /// <inheritdoc cref="BackupRepository.Site"/>
+    public string? Site { get; init; }
 }
 
 /// <param name="Name">Name of the data object, relative to the manifest.</param>

@@ -16,6 +16,9 @@ internal sealed class BackupRepository(IObjectStore store, EncryptionSettings? e
     /// <summary>Gets the bytes of a snapshot that have been transferred so far, and its size.</summary>
     public Action<long, long> OnTransfer { get; init; } = static (_, _) => { };
 
+    /// <summary>Identifies the Kubernetes cluster in which the agent runs. Null elsewhere.</summary>
+    public string? Site { get; init; }
+
     public bool IsEncrypted => encryption is not null;
 
     public KeyRing Keys => _keys;

@@ -54,5 +54,11 @@ internal sealed record LogChain(ulong Start, IReadOnlyList<StoredSegment> Segmen
 /// <param name="Schedule">The schedule whose retention policy applies to the chain.</param>
 internal sealed record ChainHead(string? LastSegment, DateTimeOffset? CompleteAt, string? Schedule) : StoredDocument
 {
+    /// <inheritdoc cref="BackupManifest.History"/>
+    public HistoryDescription? History { get; init; }
+
+    /// <inheritdoc cref="BackupRepository.Site"/>
+    public string? Site { get; init; }
+
     public static string GetName(ClusterLocation cluster, ulong chain) => ObjectNames.GetChainPrefix(cluster, chain) + ObjectNames.Head;
 }

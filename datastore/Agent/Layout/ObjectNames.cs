@@ -33,6 +33,12 @@ internal static partial class ObjectNames
             ? BackupLocation.TryParse(name[..name.LastIndexOf('/')])
             : null;
 
+    /// <summary>Returns the folder of the history to which an object belongs, or null if it belongs to none.</summary>
+    public static ClusterLocation? FindFolder(string name) =>
+        name.Split('/') is [var @namespace, var cluster, var id, "full" or "log", _, _] components && components.All(IsComponent)
+            ? new(@namespace, cluster, id)
+            : null;
+
     public static bool IsManifest(string name) => Path.GetFileName(name) == Manifest && FindBackup(name) is not null;
 
     public static bool IsComponent(string text) => Component().IsMatch(text);

@@ -35,7 +35,10 @@ internal sealed class ArchiveSources(MemberAccess access, ClusterLocation cluste
     public GrpcChannel Connect(int attempt) => access.Open(this[attempt]);
 
     /// <summary>Rejects a member of another cluster. After a recovery, the same address serves a new cluster ID.</summary>
-    public void CheckClusterId(ulong clusterId)
+    public void CheckClusterId(ulong clusterId) => CheckClusterId(cluster, clusterId);
+
+    /// <inheritdoc cref="CheckClusterId(ulong)"/>
+    public static void CheckClusterId(ClusterLocation cluster, ulong clusterId)
     {
         if (clusterId.ToString("x", CultureInfo.InvariantCulture) != cluster.GetIdOfMembers())
         {

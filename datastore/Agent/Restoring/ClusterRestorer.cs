@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Globalization;
 using Raft.Agent.Layout;
 using Raft.Agent.Members;
 using Raft.AgentApi;
+using Raft.Protocol;
 using Raft.Protocol.V1;
 
 namespace Raft.Agent.Restoring;
@@ -24,7 +26,10 @@ internal sealed class ClusterRestorer(
     public async Task<AgentResult> RunAsync(CancellationToken cancellationToken)
     {
         if (task.SnapshotFile is { } file)
-            return await RestoreAsync(name => new FileRestore(file, task.BumpRevision, name, report, cancellationToken), cancellationToken);
+        {
+            return await RestoreAsync(
+                (name, parent) => new FileRestore(file, task.BumpRevision, parent, name, report, cancellationToken), cancellationToken);
+        }
 
         if (task.Member.Endpoints is not [var endpoint])
             throw new AgentException(AgentFailureReason.InvalidTask, "A restore must name exactly one member.");
@@ -47,11 +52,13 @@ internal sealed class ClusterRestorer(
 
         RequireJumps(identity);
         var ids = (task.ClusterId, task.MemberId);
-        return await RestoreAsync(name => new RestoreCall(member, ids, CreateEnd(), name, report, cancellationToken), cancellationToken);
+        return await RestoreAsync(
+            (name, parent) => new RestoreCall(member, ids, CreateEnd(parent), name, report, cancellationToken), cancellationToken);
     }
 
     /// <summary>Starts an attempt to restore the named object.</summary>
-    private delegate IRestoreAttempt Begin(string name);
+    /// <param name="parent">The history that the object belongs to, if it is a backup.</param>
+    private delegate IRestoreAttempt Begin(string name, HistoryAncestor? parent);
 
     /// <summary>An earlier member would ignore the jump, and use revisions twice. An empty member reports only its release.</summary>
     private void RequireJumps(IdentityResponse member)
@@ -65,8 +72,9 @@ internal sealed class ClusterRestorer(
         }
     }
 
-    private RestoreEnd CreateEnd() => new()
+    private RestoreEnd CreateEnd(HistoryAncestor? parent) => new()
     {
+        Parent = parent,
         Jumps = task.BumpRevision is null,
         RevisionBump = task.BumpRevision ?? 0,
         RootUser = task.RootUser ?? "",
@@ -94,7 +102,7 @@ internal sealed class ClusterRestorer(
 
         // Add the named backup explicitly, because the listing may not include it yet.
         var backups = catalog.Backups.Prepend(named).DistinctBy(static backup => backup.Location)
-            .Where(backup => Histories.AreOne(backup.Manifest, manifest));
+            .Where(backup => BackupOrder.AreOne(backup.Manifest, manifest));
         var planner = new ReplayPlanner(
             repository, safeguards, [.. backups.OrderByDescending(static backup => backup.Manifest.LogIndex)], archive);
         var plans = await planner.PlanAsync(named, origin.Target, cancellationToken);
@@ -104,22 +112,20 @@ internal sealed class ClusterRestorer(
     private async Task<RestoreResult?> RestoreNewestAsync(
         Begin begin, RestoreOrigin.NewestBackup origin, CancellationToken cancellationToken)
     {
-        var cluster = await ClusterSearch.FindAsync(repository, origin, cancellationToken);
-        var catalog = await BackupCatalog.ReadAsync(repository, cluster, previous: null, cancellationToken);
-        var archive = await LogArchive.ReadAsync(repository, cluster, cancellationToken);
-        var planner = new ReplayPlanner(repository, safeguards, SelectHistory(catalog, origin.Target), archive);
-        var plans = (await planner.PlanAsync(named: null, origin.Target, cancellationToken)).ToList();
+        var ((_, catalog, archive), target) = await ClusterSearch.FindAsync(repository, origin, _choices, cancellationToken);
+        var planner = new ReplayPlanner(repository, safeguards, SelectHistory(catalog, target), archive);
+        var plans = (await planner.PlanAsync(named: null, target, cancellationToken)).ToList();
 
         // With an explicit target, all backups lead to the same state, so unreadable ones matter only if none is usable.
-        var isLatest = origin.Target is { Time: null, Revision: null, LogIndex: null };
+        var isLatest = target is { Time: null, Revision: null, LogIndex: null };
         var oldest = catalog.Backups is [.., var last] ? last : null;
         return await TryPlansAsync(begin, plans, isLatest || plans.Count == 0 ? catalog.Unreadable : [], oldest, cancellationToken);
     }
 
-    /// <summary>Of several histories, only the log index of one's last backup selects it.</summary>
+    /// <summary>If one folder has several histories, only the log index of one's last backup selects it.</summary>
     private IReadOnlyList<StoredBackup> SelectHistory(BackupCatalog catalog, RecoveryPoint target)
     {
-        var histories = Histories.Split(catalog.Backups);
+        var histories = BackupOrder.Split(catalog.Backups);
         if (histories.Count <= 1)
             return catalog.Backups;
         return histories.FindAll(history => (long)history[0].Manifest.LogIndex == target.LogIndex && !target.Exclusive) is [var only]
@@ -185,8 +191,10 @@ internal sealed class ClusterRestorer(
 
         var (folder, manifest) = (new BackupFolder(repository, plan.Backup.Location), plan.Backup.Manifest);
         logger.LogInformation("Restoring {Uri} with the target {Target}", folder.Uri, plan.Target);
+        var cluster = plan.Backup.Location.Cluster;
+        var highest = task.BumpRevision > 0 ? await ClusterSearch.FindHighestRevisionAsync(repository, cluster, cancellationToken) : 0;
         await using var snapshot = await folder.OpenSnapshotAsync(manifest.Data, cancellationToken);
-        using var call = begin(folder.GetName(manifest.Data));
+        using var call = begin(folder.GetName(manifest.Data), DescribeParent(cluster));
         var start = new RestoreStart
         {
             SnapshotBytes = manifest.Data.Bytes,
@@ -194,7 +202,8 @@ internal sealed class ClusterRestorer(
             Target = plan.Target,
         };
         await call.SendSnapshotAsync(start, snapshot);
-        return ToResult(folder.Uri, await log.RunAsync(call, cancellationToken));
+        var response = await log.RunAsync(call, cancellationToken);
+        return ToResult(folder.Uri, response, highest) is { } result ? result with { StateAt = GetTimeOf(response.Restored, plan) } : null;
     }
 
     /// <summary>Retention on another machine may have deleted the backup. That is not damage, so do not use an older state.</summary>
@@ -212,9 +221,9 @@ internal sealed class ClusterRestorer(
     private async Task<RestoreResult?> ImportAsync(Begin begin, string name, CancellationToken cancellationToken)
     {
         await using var snapshot = await repository.Store.OpenReadAsync(name, cancellationToken);
-        using var call = begin(name);
+        using var call = begin(name, parent: null);
         await call.SendSnapshotAsync(new() { Format = RestoreStart.Types.Format.Etcd, SnapshotBytes = snapshot.Length }, snapshot);
-        return ToResult(repository.Store.GetUri(name), await call.CompleteAsync());
+        return ToResult(repository.Store.GetUri(name), await call.CompleteAsync(), highest: null);
     }
 
     /// <exception cref="AgentException">
@@ -232,8 +241,29 @@ internal sealed class ClusterRestorer(
 
     private static string DescribeFallback(AgentFailure damage) => $"The restore started from an older backup. {damage.ToWarning()}";
 
-    private static RestoreResult? ToResult(string uri, InitializeFromResponse response) =>
-        response.Restored is { } position
-            ? new RestoreResult(uri, (long)position.LogIndex, response.Revision) { OriginalRevision = position.Revision }
-            : null;
+    private static HistoryAncestor DescribeParent(ClusterLocation folder) => new()
+    {
+        ClusterId = ulong.TryParse(folder.GetIdOfMembers(), NumberStyles.HexNumber, null, out var id) ? id : 0,
+        Location = $"{folder}",
+    };
+
+    /// <summary>The search for a time has proved that the state was still current then.</summary>
+    private DateTimeOffset? GetTimeOf(StatePosition state, ReplayPlan plan) => task.Origin switch
+    {
+        RestoreOrigin.NewestBackup newest when plan.Candidates is not null => newest.Target.Time,
+        RestoreOrigin.NamedBackup named when plan.Candidates is not null => named.Target?.Time,
+        _ => plan.GetTimeOf(state),
+    };
+
+    /// <param name="highest">The highest revision in the backups with the cluster's name, or null if the data is not a backup.</param>
+    private RestoreResult? ToResult(string uri, InitializeFromResponse response, long? highest)
+    {
+        if (response.Restored is not { } position)
+            return null;
+
+        var shortfall = task.BumpRevision > 0 ? RevisionJump.DescribeShortfall(response.Revision, highest, DateTimeOffset.UtcNow) : null;
+        if (shortfall is not null)
+            logger.LogWarning("{Warning}", shortfall);
+        return new(uri, (long)position.LogIndex, response.Revision) { OriginalRevision = position.Revision, BumpWarning = shortfall };
+    }
 }

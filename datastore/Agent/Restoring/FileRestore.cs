@@ -13,7 +13,9 @@ namespace Raft.Agent.Restoring;
 /// </summary>
 /// <param name="objectName">The name of the backup's data, for error messages.</param>
 internal sealed class FileRestore(
-    string path, long? revisionBump, string objectName, Action<AgentStatus> report, CancellationToken cancellationToken) : IRestoreAttempt
+    string path, long? revisionBump, HistoryAncestor? parent, string objectName, Action<AgentStatus> report,
+    CancellationToken cancellationToken)
+    : IRestoreAttempt
 {
     /// <summary>On the volume of the file, so that it can be moved into place.</summary>
     private readonly ScratchFolder _scratch = new(Path.GetDirectoryName(path)!);
@@ -44,7 +46,7 @@ internal sealed class FileRestore(
         var unfinished = Path.Combine(_scratch.Path, "snapshot");
         await using (var file = ScratchFolder.CreatePrivateFile(unfinished))
         {
-            response.Revision = await _state.ExportAsync(file, parent: null, revisionBump, cancellationToken);
+            response.Revision = await _state.ExportAsync(file, parent, revisionBump, cancellationToken);
             file.Flush(flushToDisk: true);
         }
 

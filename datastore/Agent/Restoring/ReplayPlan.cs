@@ -24,6 +24,18 @@ internal sealed record ReplayPlan(StoredBackup Backup, LogChain? Chain, ReplayTa
     public DateTimeOffset CompleteAt =>
         Chain?.Head?.CompleteAt is { } archived && archived > Backup.Manifest.StartedAt ? archived : Backup.Manifest.StartedAt;
 
+    /// <summary>Returns the time up to which a restored state has the writes. An idle cluster keeps its state for a while.</summary>
+    public DateTimeOffset? GetTimeOf(StatePosition state)
+    {
+        DateTimeOffset?[] times =
+        [
+            HistoryDescription.ToTime(state.ClockUnixMs),
+            state.LogIndex == Backup.Manifest.LogIndex ? Backup.Manifest.StartedAt : null,
+            state.LogIndex >= End ? CompleteAt : null,
+        ];
+        return times.Max();
+    }
+
     public AgentException Unreachable() => new(
         AgentFailureReason.TargetUnreachable,
         $"The archive does not contain all entries up to the target. From {Backup.Location}, it reaches log index {End} and the time "

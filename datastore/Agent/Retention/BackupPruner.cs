@@ -21,7 +21,7 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
             logger.LogWarning("Keeping the unreadable backup {Backup}: {Error}", backup.Location, backup.Failure.Message);
 
         // The backups of earlier histories stay, and cannot displace those of the current one.
-        var histories = Histories.Split(catalog.Backups);
+        var histories = BackupOrder.Split(catalog.Backups);
         _protectedIds.UnionWith(histories.Skip(1).SelectMany(static history => history).Select(static backup => backup.Location.BackupId));
         var scheduled = (histories.FirstOrDefault() ?? []).Where(backup => backup.Manifest.Schedule == task.Schedule).ToList();
         var archive = await LogArchive.ReadAsync(repository, task.Cluster, cancellationToken);

@@ -23,15 +23,19 @@ internal sealed class ArchivedState(RestoredState state, IAsyncEnumerator<IReadO
     public DateTimeOffset? Time =>
         state.Position.ClockUnixMs is > 0 and var unixMs ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs) : null;
 
-    /// <param name="liveIndex">The log index that the cluster had reached after the request.</param>
+    /// <param name="liveIndex">The log index that the cluster had reached after the request, or null for an earlier history.</param>
     public static async Task<ArchivedState> RestoreAsync(
-        RollbackTask task, BackupRepository repository, BackupSafeguards safeguards, ulong liveIndex, string directory, TimeProvider time,
+        RollbackTask task, BackupRepository repository, BackupSafeguards safeguards, ulong? liveIndex, string directory, TimeProvider time,
         CancellationToken cancellationToken)
     {
-        var archive = await LogArchive.WaitForAsync(repository, task.Cluster, task.IsArchiving ? liveIndex : 0, time, cancellationToken);
+        var awaited = task.IsArchiving ? liveIndex ?? 0 : 0;
+        var archive = await LogArchive.WaitForAsync(repository, task.Cluster, awaited, time, cancellationToken);
         var catalog = await BackupCatalog.ReadAsync(repository, task.Cluster, previous: null, cancellationToken);
         var damage = catalog.Unreadable is [var unreadable, ..] ? unreadable.Failure : null;
-        var planner = new ReplayPlanner(repository, safeguards, catalog.Backups, archive) { Present = (liveIndex, time.GetUtcNow()) };
+        var planner = new ReplayPlanner(repository, safeguards, catalog.Backups, archive)
+        {
+            Present = liveIndex is { } index ? (index, time.GetUtcNow()) : null,
+        };
         foreach (var plan in await planner.PlanAsync(named: null, task.Target, cancellationToken))
         {
             RestoredState state;
@@ -45,7 +49,8 @@ internal sealed class ArchivedState(RestoredState state, IAsyncEnumerator<IReadO
                 continue;
             }
 
-            var entries = ChainReader.ReadAfter(repository, safeguards, plan.Backup, plan.Chain, liveIndex, cancellationToken);
+            var last = liveIndex ?? plan.LastIndex;
+            var entries = ChainReader.ReadAfter(repository, safeguards, plan.Backup, plan.Chain, last, cancellationToken);
             var restored = new ArchivedState(state, entries.GetAsyncEnumerator(cancellationToken));
             try
             {

@@ -37,7 +37,7 @@ internal sealed class LiveCluster(ClusterClient members, RollbackTask task, Canc
     public async Task<ResponseHeader> ReadHeaderAsync(CancellationToken stop)
     {
         var header = await members.RaceAsync(member => Range.ReadHeaderAsync(member, Options.WithCancellationToken(stop)));
-        return ulong.TryParse(task.Cluster.ClusterId, NumberStyles.HexNumber, null, out var id) && id == header.ClusterId
+        return ulong.TryParse(task.Cluster.GetIdOfMembers(), NumberStyles.HexNumber, null, out var id) && id == header.ClusterId
             ? header
             : throw new AgentException(
                 AgentFailureReason.WrongCluster,
@@ -56,6 +56,8 @@ internal sealed class LiveCluster(ClusterClient members, RollbackTask task, Canc
             return false;
         }
     }
+
+    public async Task<PositionResponse> ReadPositionAsync() => await new Archive.ArchiveClient(Reads.Invoker).PositionAsync(new(), Options);
 
     public async Task<LocateResponse> LocateAsync(LocateRequest request) =>
         await new Revisions.RevisionsClient(Reads.Invoker).LocateAsync(request, Options);

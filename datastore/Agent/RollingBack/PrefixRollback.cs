@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
+using Raft.Agent.Histories;
 using Raft.Agent.Layout;
 using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
 using Raft.Client.Reading;
-using Raft.Protocol.V1;
 using Pair = Raft.Protocol.Etcd.KeyValue;
 
 namespace Raft.Agent.RollingBack;
@@ -83,7 +83,8 @@ internal sealed class PrefixRollback(
         if (task.Target.Time - time.GetUtcNow() > ClockDifferenceMax)
             throw Invalid($"The time {task.Target.Time:u} is in the future. Check its time zone.");
 
-        var (inHistory, problem, isApproximate) = await HistoryTarget.FindAsync(cluster, task.Target);
+        var ancestors = new AncestorSearch((await cluster.ReadPositionAsync()).History ?? new(), task.Cluster);
+        var (inHistory, problem, isApproximate) = await HistoryTarget.FindAsync(cluster, ancestors, task.Target);
         if (inHistory is null && task.Store is null)
             throw Unreachable($"{problem}, and no reachable store has backups of this cluster.");
 
@@ -141,23 +142,42 @@ internal sealed class PrefixRollback(
         CancellationToken cancellationToken)
     {
         Progress = Progress with { Stage = RollbackStage.Restoring };
-        var live = (await new Archive.ArchiveClient(cluster.Reads.Invoker).PositionAsync(new(), cluster.Options)).Applied;
+        var live = await cluster.ReadPositionAsync();
         using var repository = openStore(task.Store!);
-        await using var state = await ArchivedState.RestoreAsync(
-            task with { Target = target }, repository, safeguards, live.LogIndex, directory, time, cancellationToken);
-        if (isSource)
+        var ancestors = new AncestorSearch(live.History ?? new(), task.Cluster);
+        if (ancestors.Select(target) is { } ancestor)
         {
-            await CompareAsync(cluster, tables, RollbackSource.Backup, state.Revision, state.ReadPairs(cluster.Range).ToAsyncEnumerable());
-            deletions.Covered = Math.Max(deletions.Covered, Progress.RequestedRevision!.Value);
-
-            // The state's clock is its highest timestamp, which may be wrong.
-            Progress = Progress with { TargetTime = state.Time > (target.Time ?? time.GetUtcNow()) ? null : state.Time };
+            // The ancestor's later writes are not those of the running cluster, so they explain nothing.
+            if (!isSource)
+                return;
+            var (folder, point) = await ancestors.LocateAsync(repository, ancestor, target, cancellationToken);
+            await using var earlier = await RestoreAsync(folder, point, liveIndex: null);
+            ancestors.RequireUnique(ancestor, earlier.Revision);
+            await CompareWithAsync(earlier);
+            return;
         }
 
+        var own = await HistoryFolder.FindAsync(repository, task.Members, task.Cluster, logger, cancellationToken);
+        await using var state = await RestoreAsync(own, target, live.Applied.LogIndex);
+        if (isSource)
+            await CompareWithAsync(state);
         if (task.IsPreview || !await deletions.TryCatchUpAsync())
         {
             await state.ReplayLaterChangesAsync(cluster.Range, tables);
             deletions.Covered = Math.Max(deletions.Covered, state.Revision);
+        }
+
+        Task<ArchivedState> RestoreAsync(ClusterLocation folder, RecoveryPoint point, ulong? liveIndex) => ArchivedState.RestoreAsync(
+            task with { Cluster = folder, Target = point }, repository, safeguards, liveIndex, directory, time, cancellationToken);
+
+        async Task CompareWithAsync(ArchivedState source)
+        {
+            var pairs = source.ReadPairs(cluster.Range).ToAsyncEnumerable();
+            await CompareAsync(cluster, tables, RollbackSource.Backup, source.Revision, pairs);
+            deletions.Covered = Math.Max(deletions.Covered, Progress.RequestedRevision!.Value);
+
+            // The state's clock is its highest timestamp, which may be wrong.
+            Progress = Progress with { TargetTime = source.Time > (target.Time ?? time.GetUtcNow()) ? null : source.Time };
         }
     }
 

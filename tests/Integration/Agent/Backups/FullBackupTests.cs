@@ -34,7 +34,9 @@ public sealed class FullBackupTests
         await using var destination = await RestoreDestination.StartAsync();
         var restored = await scenario.RestoreAsync(new RestoreOrigin.NamedBackup(BackupLocation.TryParse(backup.Uri)!), destination);
 
-        Assert.Equal(new RestoreResult(backup.Uri, backup.LogIndex, backup.Revision) { OriginalRevision = backup.Revision }, restored);
+        var expected = new RestoreResult(backup.Uri, backup.LogIndex, backup.Revision) { OriginalRevision = backup.Revision };
+        Assert.Equal(expected, restored with { StateAt = null });
+        Assert.InRange(restored.StateAt!.Value, backup.StartedAt, backup.CompletedAt);
         Assert.Equal(["alice"], (await new Auth.AuthClient(destination.Channel).UserListAsync(new())).Users);
         var leased = await new Lease.LeaseClient(destination.Channel).LeaseTimeToLiveAsync(new() { ID = lease.ID, Keys = true });
         Assert.Equal("leased", Assert.Single(leased.Keys).ToStringUtf8());

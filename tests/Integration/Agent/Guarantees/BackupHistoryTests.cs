@@ -49,7 +49,7 @@ public sealed class BackupHistoryTests
         await CommandRun.OfAsync(variables, ["backup", "--keep-last=1"]);
 
         var refusal = await CommandRun.OfAsync(variables, ["restore", $"{cluster.Folder}/guess.db"], expected: null);
-        Assert.Contains("select one with --cluster", refusal.Error, StringComparison.Ordinal);
+        Assert.Contains("Select one with --cluster", refusal.Error, StringComparison.Ordinal);
         var listed = (await CommandRun.OfAsync(variables, ["list", "-o=json"])).Json["clusters"]!.AsArray();
         Assert.Equal([1, 1], listed.Select(history => history!["backups"]!.AsArray().Count));
         foreach (var (history, value) in listed.Zip(["second", "first"]))
@@ -106,7 +106,7 @@ public sealed class BackupHistoryTests
         Assert.Equal(2, (long)restored.Json["restore"]!["originalRevision"]!);
     }
 
-    /// <summary>The operator, and agents of earlier releases, write all histories of an ID to one folder.</summary>
+    /// <summary>The operator of 0.9.0, and agents of earlier releases, wrote all histories of an ID to one folder.</summary>
     [Fact]
     public async Task In_a_shared_folder_retention_applies_only_to_the_current_history()
     {

@@ -5,11 +5,11 @@ using Raft.Protocol.V1;
 namespace Raft.Agent.Layout;
 
 /// <summary>
-/// Distinguishes the histories of one cluster ID. A cluster keeps its ID if it is created again with the same settings, or if its disks
-/// return to a snapshot. Log indexes of different histories are not comparable.
+/// Finds backups that cannot be of one history, even if they have no identities or the same one, as after a copy of a disk. The operator of
+/// release 0.9.0 has put such backups into one folder.
 /// </summary>
 /// <remarks>No agent's clock matters: within one history, the term, the revision and the replicated clock never fall.</remarks>
-internal static class Histories
+internal static class BackupOrder
 {
     /// <summary>Returns the backups of each history, newest first. The history with the latest write comes first.</summary>
     /// <param name="backups">Ordered by falling log index.</param>
@@ -28,7 +28,8 @@ internal static class Histories
     }
 
     public static bool AreOne(BackupManifest first, BackupManifest second) =>
-        MayContinue(first, PositionOf(second), second.Directories) || MayContinue(second, PositionOf(first), first.Directories);
+        !HistoryDescription.Differ(first.History?.Id, second.History?.Id)
+        && (MayContinue(first, PositionOf(second), second.Directories) || MayContinue(second, PositionOf(first), first.Directories));
 
     /// <summary>Whether a state can be that of a backup, or a later one of the same history.</summary>
     public static bool MayContinue(BackupManifest backup, StatePosition later, IReadOnlyDictionary<ulong, ulong>? directories)
