@@ -270,6 +270,9 @@ spec:
                 uri:
                   type: string
                   description: Location of the stored objects.
+                rival:
+                  type: string
+                  description: ID of another history that has been written under the cluster's name since the previous backup.
                 position:
                   type: object
                   properties:

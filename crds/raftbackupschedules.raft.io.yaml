@@ -400,6 +400,9 @@ spec:
                       type: integer
                       format: int64
                       description: Stored size of the archived log after backupIndex, in bytes.
+                    rival:
+                      type: string
+                      description: ID of another history that has been written under the cluster's name since the newest backup.
                     observedAt:
                       type: string
                       format: date-time

@@ -11,7 +11,7 @@ namespace Raft.Operator.Api;
     message: "set exactly one of backup, etcd, etcdSnapshot and follow")]
 public sealed class BootstrapSpec
 {
-    public const long BumpRevisionMax = 1_000_000_000_000;
+    public const long BumpRevisionMax = 100_000_000_000_000;
 
     internal const string BumpRevisionDescription =
         "Amount to add to the revision. 0 keeps the revision and the history. If unset, the revision jumps to the clock, so that none is "
@@ -84,8 +84,8 @@ public sealed class BackupBootstrapSpec
     [Pattern(NamePattern)]
     public string? ClusterNamespace { get; set; }
 
-    [Description("Hexadecimal ID of the cluster that was backed up. Required only if its name and namespace are ambiguous.")]
-    [Pattern("^[1-9a-f][0-9a-f]{0,15}$")]
+    [Description("ID of the history to restore, as `kubectl raft backups` shows it. Required only if the restore asks for it.")]
+    [Pattern(@"^[1-9a-f][0-9a-f]{0,15}(\.[1-9][0-9]{0,8})?$")]
     public string? ClusterId { get; set; }
 
     [Description(

@@ -22,6 +22,12 @@ public sealed record BootstrapStatus
     [Description("Revision of this cluster after the restore.")]
     public long? Revision { get; set; }
 
+    [Description("Time up to which the restored state has the writes of the original cluster.")]
+    public DateTime? StateAt { get; set; }
+
+    [Description("Set if bumpRevision ends below revisions that clients may have seen.")]
+    public string? BumpWarning { get; set; }
+
     [Description("Set if an older backup and the archive have replaced a damaged backup.")]
     public string? Warning { get; set; }
 

@@ -80,6 +80,9 @@ public sealed record LogArchiveStatus
     [Description("Stored size of the archived log after backupIndex, in bytes.")]
     public long BytesSinceBackup { get; set; }
 
+    [Description("ID of another history that has been written under the cluster's name since the newest backup.")]
+    public string? Rival { get; set; }
+
     [Description("Time at which the operator requested the report.")]
     public DateTime ObservedAt { get; set; }
 }

@@ -31,6 +31,9 @@ public sealed record RaftBackupStatus : JobOwnerStatus
     [Description("Location of the stored objects.")]
     public string? Uri { get; set; }
 
+    [Description("ID of another history that has been written under the cluster's name since the previous backup.")]
+    public string? Rival { get; set; }
+
     [Description("State of the cluster that the backup represents.")]
     public BackupPositionStatus? Position { get; set; }
 

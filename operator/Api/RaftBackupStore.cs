@@ -67,7 +67,7 @@ public sealed record StoredClusterStatus
     [Description("Name of the cluster.")]
     public string Name { get; set; } = string.Empty;
 
-    [Description("ID of the cluster, in hexadecimal.")]
+    [Description("ID of the cluster, in hexadecimal. A later history with the same ID has a suffix, such as .2.")]
     public string ClusterId { get; set; } = string.Empty;
 
     [Description("Number of backups.")]
@@ -78,6 +78,9 @@ public sealed record StoredClusterStatus
 
     [Description("Time of the newest backup.")]
     public DateTime LastBackupAt { get; set; }
+
+    [Description("Size of the backups and the archive, in bytes.")]
+    public long? StoredBytes { get; set; }
 
     [Description("Number of keys in the newest readable backup.")]
     public long? Keys { get; set; }

@@ -327,4 +327,7 @@ public static class ConditionTypes
 
     /// <summary>A new cluster was not restored, although backups exist under its name. Absent for other clusters.</summary>
     public const string EarlierBackups = "EarlierBackups";
+
+    /// <summary>Another cluster writes backups under this one's name. Absent until this first happens.</summary>
+    public const string BackupNameShared = "BackupNameShared";
 }

@@ -57,7 +57,7 @@ internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long? B
     public static int CountRecoveriesSince(RecoveryBackup backup, RaftClusterStatus status)
     {
         List<string?> newestFirst = [status.ClusterId, .. (status.FormerClusterIds ?? []).Reverse()];
-        return newestFirst.IndexOf(BackupLocation.TryParse(backup.Path)?.Cluster.ClusterId);
+        return newestFirst.IndexOf(BackupLocation.TryParse(backup.Path)?.Cluster.GetIdOfMembers());
     }
 
     private static RecoveryPoint? Target(BackupBootstrapSpec spec) => spec.Target is { } target

@@ -108,6 +108,14 @@ spec:
         summary: Cluster {{ $cluster }} lacks the data of an earlier cluster with its name.
         description: A store has backups of the earlier cluster. This one has started empty, or waits for your decision.
         runbook_url: {{ $runbooks }}/RaftEarlierBackups.md
+    - alert: RaftBackupNameShared
+      expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="BackupNameShared", status="True"}) == 1
+      for: 1m
+      labels: {severity: warning}
+      annotations:
+        summary: Another cluster writes backups under the name of cluster {{ $cluster }}.
+        description: The backups stay apart, but a restore will wait until you have chosen between the two.
+        runbook_url: {{ $runbooks }}/RaftBackupNameShared.md
     - alert: RaftStandbyCertificateExpiring
       expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="CertificateExpiring", status="True"}) == 1
       for: 10m

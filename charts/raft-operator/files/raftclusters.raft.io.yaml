@@ -935,8 +935,8 @@ spec:
                           pattern: ^[a-z0-9][a-z0-9.-]{0,62}$
                         clusterId:
                           type: string
-                          description: Hexadecimal ID of the cluster that was backed up. Required only if its name and namespace are ambiguous.
-                          pattern: ^[1-9a-f][0-9a-f]{0,15}$
+                          description: ID of the history to restore, as `kubectl raft backups` shows it. Required only if the restore asks for it.
+                          pattern: ^[1-9a-f][0-9a-f]{0,15}(\.[1-9][0-9]{0,8})?$
                         target:
                           type: object
                           properties:
@@ -972,7 +972,7 @@ spec:
                           format: int64
                           description: Amount to add to the revision. 0 keeps the revision and the history. If unset, the revision jumps to the clock, so that none is used twice.
                           minimum: 0
-                          maximum: 1000000000000
+                          maximum: 100000000000000
                       x-kubernetes-validations:
                         - rule: has(self.name) != has(self.storeRef)
                           message: set exactly one of name and storeRef
@@ -1048,7 +1048,7 @@ spec:
                           format: int64
                           description: Amount to add to the revision. 0 keeps the revision and the history. If unset, the revision jumps to the clock, so that none is used twice.
                           minimum: 0
-                          maximum: 1000000000000
+                          maximum: 100000000000000
                       required:
                         - storeRef
                         - key
@@ -1372,6 +1372,13 @@ spec:
                       type: integer
                       format: int64
                       description: Revision of this cluster after the restore.
+                    stateAt:
+                      type: string
+                      format: date-time
+                      description: Time up to which the restored state has the writes of the original cluster.
+                    bumpWarning:
+                      type: string
+                      description: Set if bumpRevision ends below revisions that clients may have seen.
                     warning:
                       type: string
                       description: Set if an older backup and the archive have replaced a damaged backup.

@@ -159,6 +159,9 @@ internal static class AgentBuilder
         var task = AgentProtocol.Encode(workload.Work).Replace("$", @"\u0024", StringComparison.Ordinal);
         var resources = workload.Capacity?.Resources ?? workload.Pod?.Resources ?? DefaultResources;
         var ownNamespace = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = "metadata.namespace" };
+
+        // Kubernetes publishes this ConfigMap in every namespace.
+        var siteAuthority = new V1ConfigMapKeySelector { Name = "kube-root-ca.crt", Key = "ca.crt", Optional = true };
         return new V1Container
         {
             Name = AgentNames.Container,
@@ -170,6 +173,7 @@ internal static class AgentBuilder
                 new() { Name = AgentProtocol.HomeVariable, Value = workload.Owner.Namespace() },
                 new() { Name = AgentProtocol.NamespaceVariable, ValueFrom = new() { FieldRef = ownNamespace } },
                 new() { Name = AgentProtocol.ExpiryVariable, Value = $"{workload.Expiry?.ToUnixTimeSeconds()}" },
+                new() { Name = AgentProtocol.SiteVariable, ValueFrom = new() { ConfigMapKeyRef = siteAuthority } },
             ],
             Ports = workload.Work.StatusUrl is null
                 ? null

@@ -66,7 +66,10 @@ internal static class RestoreProposal
         orderby Rank(view, backup) descending, backup.Name
         select backup;
 
-    /// <summary>Log indexes are comparable only within one cluster ID.</summary>
-    private static (int, long) Rank(ClusterView view, RecoveryBackup backup) =>
-        (-RestoreSource.CountRecoveriesSince(backup, view.Status), backup.LogIndex);
+    /// <summary>Log indexes are comparable only within one history.</summary>
+    private static (int, int, long) Rank(ClusterView view, RecoveryBackup backup)
+    {
+        var history = BackupLocation.TryParse(backup.Path)?.Cluster.GetNumber() ?? 1;
+        return (-RestoreSource.CountRecoveriesSince(backup, view.Status), history, backup.LogIndex);
+    }
 }

@@ -102,7 +102,7 @@ internal static class RestoreRule
         var isOverdue = first.Pod is { Ready: true } pod && view.Now - pod.ReadyChangedAt >= ResultTimeout;
         if (job is { Result: null, Failure: null } && !isOverdue)
             return new Step.Wait($"waiting for the result of Job {job.Name}", RequeueIntervals.Short);
-        var warning = job.Result?.Restore?.Warning;
+        var warning = job.Result?.Restore?.Warning ?? job.Result?.Restore?.BumpWarning;
         var reason = job.Result?.StartedEmpty == true ? "the store has no backup to restore"
             : $"{first.Name} has been {(job.Result?.Restore is null ? "initialized" : "restored")}";
         return new BootstrapStep.CompleteRestore(warning is null ? reason : $"{reason}: {warning}", job.Uid, warning is not null);

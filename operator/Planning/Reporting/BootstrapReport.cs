@@ -31,7 +31,9 @@ internal static class BootstrapReport
                 Uri = result.Uri,
                 LogIndex = result.LogIndex,
                 Revision = result.Revision,
+                StateAt = result.StateAt?.UtcDateTime,
                 Warning = result.Warning,
+                BumpWarning = result.BumpWarning,
             };
         }
 
@@ -73,7 +75,11 @@ internal static class BootstrapReport
             { Mirroring: true } => new(true, "Mirroring", MirrorRule.Describe(view)),
             { Recovery: { Backup: not null, State: not (RecoveryStates.Rebuilding or RecoveryStates.Done) } } =>
                 new(false, "Pending", $"see the {ConditionTypes.RecoveryProposed} condition"),
-            { Bootstrap.Warning: { } warning } => new(false, "CompletedFromOlderBackup", warning),
+            { Bootstrap: { Warning: { } warning } result } =>
+                new(false, "CompletedFromOlderBackup", $"{warning} {result.BumpWarning}".TrimEnd()),
+            { Bootstrap.BumpWarning: { } warning } => new(false, "CompletedWithSmallBump", warning),
+            { Bootstrap: { Uri: { } uri, StateAt: { } time } } =>
+                new(false, "Completed", $"the data was restored from {uri}, with the writes up to {time:u}"),
             { Bootstrap.Uri: { } uri } => new(false, "Completed", $"the data was restored from {uri}"),
             { Bootstrap.StartedEmpty: true } => new(false, "StartedEmpty", "the store had no backup of this cluster"),
             { Bootstrap.StartedAt: not null, Recovery: null } when view.Desired.Cluster.Spec.Bootstrap?.Backup?.Optional == true =>

@@ -48,8 +48,9 @@ internal static class EarlierBackupsReport
             let location = BackupLocation.TryParse(backup.Status.Path)
             where backup.IsUsable() && location is not null
             select (Store: backup.Spec.StoreRef.Name, Id: location.Cluster.ClusterId, HasKeys: false, At: backup.Status.CompletedAt);
+        var ownIds = (view.Status.FormerClusterIds ?? []).Append(view.Status.ClusterId).ToList();
         var earlier = listed.Concat(recorded)
-            .Where(found => found.Id != view.Status.ClusterId && view.Status.FormerClusterIds?.Contains(found.Id) != true);
+            .Where(found => !ownIds.Contains(new ClusterLocation(names.Namespace, names.Cluster, found.Id).GetIdOfMembers()));
         return [.. earlier.Order().OrderByDescending(found => (found.HasKeys, found.At))];
     }
 }

@@ -23,6 +23,7 @@ internal static class EventReport
         ConditionTypes.UpgradeBlocked, ConditionTypes.QuorumAtRisk, ConditionTypes.StepFailing, ConditionTypes.NearQuota,
         ConditionTypes.EarlierBackups, ConditionTypes.VolumeAtRisk, ConditionTypes.OpenAccess, ConditionTypes.VolumeDeleting,
         ConditionTypes.FieldIgnored, ConditionTypes.RepairBlocked, ConditionTypes.SecondWriter, ConditionTypes.CertificateExpiring,
+        ConditionTypes.BackupNameShared,
     ];
 
     // The events of steps and of other conditions already cover these conditions.

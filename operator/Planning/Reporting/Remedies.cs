@@ -86,6 +86,7 @@ internal static class Remedies
         new(StepFailing, true, null, null, "remove the cause; the operator then repeats the step"),
         new(Hibernated, null, HibernationReport.Pending, null, "spec.hibernated has no effect until then"),
         new(EarlierBackups, true, null, "RaftEarlierBackups", FollowMessage),
+        new(BackupNameShared, true, null, "RaftBackupNameShared", FollowMessage),
         new(BackupConditionTypes.BackedUp, false, null, null, "find the cause with `kubectl raft backups`, then use `kubectl raft backup`"),
         new(BackupConditionTypes.Archiving, false, null, null, "find the cause with `kubectl describe raftbackupschedules`"),
     ];

@@ -65,7 +65,8 @@ internal static class BackupCommands
 
         // The stores also have the backups whose resources are gone.
         var known = backups.Select(backup => (backup.Status.Store, BackupLocation.TryParse(backup.Status.Path)?.Cluster)).ToList();
-        stored.RemoveAll(state => state.Cluster.Backups <= known.Count(one =>
+        var withSuccessor = stored.FindAll(state => stored.Exists(other => other.Follows(state)));
+        stored.RemoveAll(state => !withSuccessor.Contains(state) && state.Cluster.Backups <= known.Count(one =>
             one == (state.Store, new ClusterLocation(state.Cluster.Namespace, state.Cluster.Name, state.Cluster.ClusterId))));
         if (backups.Count > 0 || stored.Count == 0)
             PrintResources(backups);
@@ -73,14 +74,18 @@ internal static class BackupCommands
             Console.WriteLine();
         if (stored.Count > 0)
             PrintStored(stored);
+        if (withSuccessor.Count > 0)
+            Console.WriteLine("\nNo retention applies to an earlier history. To delete one, remove NAMESPACE/CLUSTER/ID/ in its store.");
     }
 
     private static void PrintStored(List<StoredState> stored) => Terminal.Table(
-        ["STORE", "NAMESPACE", "CLUSTER", "ID", "BACKUPS", "NEWEST", "KEYS", "RECOVERABLE"],
+        ["STORE", "NAMESPACE", "CLUSTER", "ID", "BACKUPS", "NEWEST", "KEYS", "SIZE", "RECOVERABLE"],
         stored.Select(one => new object?[]
         {
             one.Store, one.Cluster.Namespace, one.Cluster.Name, one.Cluster.ClusterId, one.Cluster.Backups,
-            TimeText.Format(one.Cluster.LastBackupAt), one.Cluster.Keys, one.Cluster.Problem ?? TimeText.Format(one.Cluster.Recoverable),
+            TimeText.Format(one.Cluster.LastBackupAt), one.Cluster.Keys,
+            one.Cluster.StoredBytes is { } bytes ? TenantTables.Bytes(bytes) : null,
+            one.Cluster.Problem ?? TimeText.Format(one.Cluster.Recoverable),
         }));
 
     private static void PrintResources(List<RaftBackup> backups)

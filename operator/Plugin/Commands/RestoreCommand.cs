@@ -77,8 +77,9 @@ internal static partial class RestoreCommand
             : Invocation.Condition(cluster, ConditionTypes.Available) is { Reason: StartObstacle.Replaced } block
                 ? throw new PluginException($"RaftCluster {name} has been created, but waits for your decision. {block.Message}")
             : Invocation.Condition(cluster, ConditionTypes.Available) is { Status: true } ? null : Invocation.Activity(cluster));
-        var state = time is null ? "" : $" with the state of {TimeText.Format(time)}";
-        call.Say($"{name} is available at {name}-client:2379{state}. {restored.Status.Bootstrap?.Warning}");
+        var result = restored.Status.Bootstrap;
+        var state = (result?.StateAt ?? time) is { } reached ? $" with the state of {TimeText.Format(reached)}" : "";
+        call.Say($"{name} is available at {name}-client:2379{state}. {result?.Warning} {result?.BumpWarning}".TrimEnd());
     }
 
     /// <summary>Returns null if the cluster no longer exists.</summary>

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using k8s.Models;
+using Raft.AgentApi;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Reporting;
 using Raft.Operator.Plugin.Runtime;
 
 namespace Raft.Operator.Plugin.Commands;
 
-/// <summary>Finds the store and the cluster ID that a restore reads.</summary>
+/// <summary>
+/// Finds the store and the history that a restore reads. If the choice depends on the manifests, it leaves that to the agent.
+/// </summary>
 /// <param name="time">The time to restore, or null for a revision or the latest state.</param>
 /// <param name="clusterId">The ID that the caller has chosen, if any.</param>
 internal sealed class RestoreOrigins(Invocation call, DateTime? time, string? clusterId)
@@ -26,18 +29,18 @@ internal sealed class RestoreOrigins(Invocation call, DateTime? time, string? cl
             throw AskForId($"{source.Name()} lacks the data of an earlier cluster with its name", states);
 
         states.RemoveAll(state => !ids.Contains(state.Cluster.ClusterId));
-        if (time is not null && !(time >= source.Status.Backup?.Recoverable?.From) && StoredState.Select(states, time) is { } earlier
-            && time <= earlier.Cluster.Recoverable?.To)
-            return ToOrigin(earlier);
+        if (time is not null && !(time >= source.Status.Backup?.Recoverable?.From) && StoredState.Select(states, time) is { } earlier)
+        {
+            if (time <= earlier.Cluster.Recoverable?.To)
+                return ToOrigin(earlier);
+            if (states.Exists(state => state.Follows(earlier)))
+                return ToOrigin(earlier, namesHistory: false);
+        }
 
         if (time is not null && call.Get(Flags.Store) is null)
             await AwaitArchiveAsync(source, states.FindAll(state => state.Cluster.ClusterId != source.Status.ClusterId));
-        return new()
-        {
-            StoreRef = await BackupCommands.SelectStoreAsync(call, source),
-            ClusterName = source.Name(),
-            ClusterId = source.Status.ClusterId,
-        };
+        var store = await BackupCommands.SelectStoreAsync(call, source);
+        return new() { StoreRef = store, ClusterName = source.Name(), ClusterId = await FindHistoryAsync(source, store.Name) };
     }
 
     /// <summary>Searches the stores for a cluster that no longer exists. Those of this namespace take precedence.</summary>
@@ -72,6 +75,15 @@ internal sealed class RestoreOrigins(Invocation call, DateTime? time, string? cl
                 : null;
     }
 
+    /// <summary>A cluster whose volumes were copied or rewound has a later folder of its ID.</summary>
+    private async Task<string?> FindHistoryAsync(RaftCluster source, string store)
+    {
+        var newest = (await call.Api.TryListAsync<RaftBackup>())
+            .Where(backup => backup.Status.Store == store && backup.Status.Position?.ClusterId == source.Status.ClusterId)
+            .MaxBy(backup => backup.Status.CompletedAt);
+        return BackupLocation.TryParse(newest?.Status.Path)?.Cluster.ClusterId ?? source.Status.ClusterId;
+    }
+
     /// <summary>The log may have grown since a store was listed, so a later time is refused only for backups without a log.</summary>
     private async Task<BackupBootstrapSpec> SelectLostAsync(List<StoredState> states, List<RaftBackupStore> stores)
     {
@@ -82,7 +94,10 @@ internal sealed class RestoreOrigins(Invocation call, DateTime? time, string? cl
         if (time is null && own[false].Max() >= own[true].Max())
             throw AskForId($"the newest cluster named {origin.ClusterName} does not continue the earlier ones", states);
 
-        if (time is null || StoredState.Select(states, time) is not { } chosen || time <= chosen.Cluster.Recoverable?.To)
+        // The newest history may be that of a rehearsal.
+        var chosen = StoredState.Select(states, time)!;
+        origin = ToOrigin(chosen, namesHistory: !own[false].Any());
+        if (time is null || time <= chosen.Cluster.Recoverable?.To || states.Exists(state => state.Follows(chosen)))
             return origin;
 
         var problem = $"{TimeText.Format(time)} is outside the archive: {StoredState.Describe([chosen])}";
@@ -100,12 +115,12 @@ internal sealed class RestoreOrigins(Invocation call, DateTime? time, string? cl
         return new($"{cause}; select one with --cluster-id: {string.Join(", ", choices.DefaultIfEmpty("see `kubectl raft backups`"))}");
     }
 
-    private BackupBootstrapSpec ToOrigin(StoredState state) => new()
+    private BackupBootstrapSpec ToOrigin(StoredState state, bool namesHistory = true) => new()
     {
         StoreRef = new() { Name = state.Store },
-        ClusterNamespace = state.Cluster.Namespace == call.Api.Namespace ? null : state.Cluster.Namespace,
+        ClusterNamespace = namesHistory && state.Cluster.Namespace == call.Api.Namespace ? null : state.Cluster.Namespace,
         ClusterName = state.Cluster.Name,
-        ClusterId = state.Cluster.ClusterId,
+        ClusterId = namesHistory ? state.Cluster.ClusterId : null,
     };
 
     private List<StoredState> List(IEnumerable<RaftBackupStore> stores) => StoredState.List(stores).FindAll(state =>

@@ -6,7 +6,7 @@ using Raft.Operator.Plugin.Runtime;
 
 namespace Raft.Operator.Plugin.Commands;
 
-/// <summary>The backups of one cluster ID in one store. A recovery, or a new cluster with the same name, starts another one.</summary>
+/// <summary>The backups of one history in one store. A recovery, or a new cluster with the same name, starts another one.</summary>
 internal sealed record StoredState(string Store, StoredClusterStatus Cluster)
 {
     public static List<StoredState> List(IEnumerable<RaftBackupStore> stores) =>
@@ -17,16 +17,16 @@ internal sealed record StoredState(string Store, StoredClusterStatus Cluster)
     public static StoredState? Select(IReadOnlyList<StoredState> states, DateTime? time)
     {
         var starts = states.GroupBy(state => state.Cluster.ClusterId).ToDictionary(one => one.Key, one => one.Min(Start));
-        var chosen = states.Where(state => !(time < Start(state)))
+        return states.Where(state => !(time < Start(state)))
             .MaxBy(state => (starts[state.Cluster.ClusterId], state.Cluster.Recoverable?.To, state.Cluster.LastBackupAt));
-
-        // The end of an archive is certain only if the store was listed after the next one had begun.
-        return time > chosen?.Cluster.Recoverable?.To && states.Any(other => other.Store == chosen.Store && Start(other) > time)
-            ? throw new PluginException($"{TimeText.Format(time)} is between two archives: {Describe(states)}")
-            : chosen;
 
         static DateTime Start(StoredState state) => state.Cluster.FirstBackupAt;
     }
+
+    /// <summary>Whether this history has the name and the store of another one, and has begun after that one's last backup.</summary>
+    public bool Follows(StoredState other) =>
+        (Store, Cluster.Namespace, Cluster.Name) == (other.Store, other.Cluster.Namespace, other.Cluster.Name)
+        && Cluster.FirstBackupAt > other.Cluster.LastBackupAt;
 
     public static string Describe(IEnumerable<StoredState> states) => string.Join(", ", states
         .OrderBy(state => state.Cluster.FirstBackupAt)

@@ -9,6 +9,9 @@ namespace Raft.Operator.Host.Tests;
 
 public sealed class PluginTests(ApiServer server) : IAsyncLifetime
 {
+    /// <summary>Matches a manifest that names the cluster, but no history.</summary>
+    private const string LeftToAgent = "(?s)^(?!.*clusterId).*clusterNamespace: ";
+
     private string _namespace = "";
 
     public async ValueTask InitializeAsync() =>
@@ -153,11 +156,12 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
 
     [Theory]
     [InlineData("sample", "01:30", "clusterId: a1")]
-    [InlineData("sample", "02:30", "between two archives")]
+    [InlineData("sample", "02:30", LeftToAgent)]
     [InlineData("sample", "03:30", "clusterId: b2")]
     [InlineData("lost", "00:30", "outside the archive")]
-    [InlineData("lost", "01:30", "clusterId: a1")]
-    [InlineData("lost", "03:30", "clusterId: b2")]
+    [InlineData("lost", "01:30", LeftToAgent)]
+    [InlineData("lost", "02:30", LeftToAgent)]
+    [InlineData("lost", "03:30", LeftToAgent)]
     public async Task A_restore_finds_the_state_from_before_a_recovery_or_of_a_deleted_cluster(string cluster, string time, string expected)
     {
         await AddStoreAsync(cluster);
@@ -165,7 +169,7 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
 
         var (_, output, errors) = await RunAsync(server.Kubeconfig, $"restore {cluster} --to 2026-01-01T{time}:00Z --dry-run");
 
-        Assert.Contains(expected, output + errors);
+        Assert.Matches(expected, output + errors);
     }
 
     [Theory]
@@ -201,14 +205,14 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
 
     [Theory]
     [InlineData(5, "select one with --cluster-id: b2")]
-    [InlineData(5_000, "clusterId: b2")]
+    [InlineData(5_000, LeftToAgent)]
     public async Task A_restore_takes_the_newest_lost_cluster_only_if_that_continues_the_earlier_one(long revision, string expected)
     {
         await AddStoreAsync("lost", newestRevision: revision);
 
         var (_, output, errors) = await RunAsync(server.Kubeconfig, "restore lost --dry-run");
 
-        Assert.Contains(expected, output + errors);
+        Assert.Matches(expected, output + errors);
     }
 
     [Fact]

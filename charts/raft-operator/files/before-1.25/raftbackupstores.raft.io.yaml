@@ -420,7 +420,7 @@ spec:
                         description: Name of the cluster.
                       clusterId:
                         type: string
-                        description: ID of the cluster, in hexadecimal.
+                        description: ID of the cluster, in hexadecimal. A later history with the same ID has a suffix, such as .2.
                       backups:
                         type: integer
                         format: int32
@@ -435,6 +435,10 @@ spec:
                         type: string
                         format: date-time
                         description: Time of the newest backup.
+                      storedBytes:
+                        type: integer
+                        format: int64
+                        description: Size of the backups and the archive, in bytes.
                       keys:
                         type: integer
                         format: int64

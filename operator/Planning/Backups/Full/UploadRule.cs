@@ -31,7 +31,10 @@ internal sealed class UploadRule() : JobRule<BackupView, RaftBackupStatus>(Name)
             new ClusterLocation(cluster.Namespace(), cluster.Name(), cluster.Status.ClusterId!),
             $"{view.Backup.CreationTimestamp():yyyyMMdd-HHmmss}-{AgentNames.Hash(view.Backup.Uid())}");
         var schedule = view.Backup.GetAnnotation(BackupAnnotations.Schedule);
-        var task = new BackupTask(AgentMounts.Store(store), location, AgentMounts.Members(cluster, members), schedule);
+        var task = new BackupTask(AgentMounts.Store(store), location, AgentMounts.Members(cluster, members), schedule)
+        {
+            FindsFolder = true,
+        };
         yield return new DueJob(
             store.Name(), location.ToString(),
             name => view.Workload(name, store, task) with { Secrets = AgentMounts.ClientSecrets(cluster) });
@@ -47,13 +50,19 @@ internal sealed class UploadRule() : JobRule<BackupView, RaftBackupStatus>(Name)
     public override BackupPlan<RaftBackupStatus>? OnSucceeded(
         BackupView view, RaftBackupStatus status, ActiveJobStatus job, AgentResult result)
     {
-        if (result.Backup is not { } backup || view.Location?.Cluster is not { } cluster)
+        if (result.Backup is not { } backup || view.Location is not { Cluster: var cluster } requested)
             return null;
+
+        // The agent has chosen the folder of the cluster's history.
+        var folder = BackupLocation.TryParse(backup.Uri)?.Cluster.GetNumber() ?? 1;
+        var stored = requested with { Cluster = cluster.WithNumber(folder) };
         var completed = status with
         {
             StartedAt = backup.StartedAt.UtcDateTime,
             CompletedAt = backup.CompletedAt.UtcDateTime,
+            Path = stored.ToString(),
             Uri = backup.Uri,
+            Rival = backup.Rival,
             Position = new() { ClusterId = cluster.ClusterId, Term = backup.Term, LogIndex = backup.LogIndex, Revision = backup.Revision },
             Content = new() { Keys = backup.Keys, Bytes = backup.Bytes, StoredBytes = backup.StoredBytes, Sha256 = backup.Sha256 },
             Source = new() { Member = backup.Member, SoftwareVersion = backup.SoftwareVersion },

@@ -99,7 +99,7 @@ internal sealed class VerifyRule() : JobRule<BackupView, RaftBackupStatus>(Name)
     /// </summary>
     private static MemberAccess? FindMembersToCompare(BackupView view, BackupLocation location) =>
         view is { Cluster: { } cluster, Schedule: { } schedule }
-        && cluster.Status.ClusterId == location.Cluster.ClusterId
+        && cluster.Status.ClusterId == location.Cluster.GetIdOfMembers()
         && schedule.Spec.StoreRef.Name == view.StoreName
         && Finding.Read(schedule.Status.Conditions, BackupConditionTypes.Archiving)?.Status == true
         && SourceMembers.Select(cluster) is [_, ..] members

@@ -76,6 +76,7 @@ internal static class ArchiveReport
                 LagSeconds = problem is null && progress.State == ArchiverState.Archiving ? (long)progress.LagSeconds : archive.LagSeconds,
                 BackupIndex = progress.BackupIndex,
                 BytesSinceBackup = progress.BytesSinceBackup,
+                Rival = progress.Rival,
             };
         }
 

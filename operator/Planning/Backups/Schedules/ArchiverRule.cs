@@ -22,6 +22,7 @@ internal static class ArchiverRule
         var task = new ArchiveTask(AgentMounts.Store(store), location, members, TimeSpan.FromSeconds(view.Spec.Archiving.MaxDelaySeconds))
         {
             Schedule = view.Owner.Name(),
+            FindsFolder = true,
         };
         var workload = new AgentWorkload(view.Owner, AgentNames.Join(view.Owner.Name(), "archiver"), task)
         {

@@ -101,7 +101,7 @@ internal sealed class RetentionRule() : JobRule<ScheduleView, RaftBackupSchedule
         var policy = new RetentionSettings(keep.Last, keep.Daily, keep.Weekly, keep.Monthly, hasArchive ? keep.RecoveryWindowDays : 0);
         var known = view.Current.Where(backup => backup.Status.CompletedAt is not null && backup.Status.Store == store.Name())
             .Where(backup => !backup.HasFoundDamage() || view.Now >= backup.Status.Verification!.At + DamageRecordLifetime);
-        return new RetentionTask(AgentMounts.Store(store), view.Location!, view.Owner.Name(), policy)
+        return new RetentionTask(AgentMounts.Store(store), view.Location!.WithNumber(view.HistoryNumber), view.Owner.Name(), policy)
         {
             KnownBackupIds = [.. known.Select(IdOf).OfType<string>().Take(KnownBackupsMax)],
             // Only the primary store has a record of verifications.

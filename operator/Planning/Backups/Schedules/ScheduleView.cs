@@ -16,6 +16,8 @@ namespace Raft.Operator.Planning.Backups.Schedules;
 internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<RaftBackup> backups, JobObservation observed)
     : JobOwnerView<RaftBackupScheduleStatus>(schedule, schedule.Status, observed)
 {
+    private int? _historyNumber;
+
     public RaftBackupScheduleSpec Spec { get; } = schedule.Spec;
 
     public RaftCluster? Cluster { get; init; }
@@ -46,13 +48,19 @@ internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<Raft
             .ThenBy(backup => backup.FinishedAt()),
     ];
 
-    /// <summary>The backups for the current cluster ID and store, oldest first. Backups that have not started are included.</summary>
+    /// <summary>The backups for the current history and store, oldest first. Backups that have not finished are included.</summary>
     public IReadOnlyList<RaftBackup> Current => field ??=
     [
         .. Created.Where(backup => backup.Spec.StoreRef == Spec.StoreRef
-            && (backup.FinishedAt() is null || (BackupLocation.TryParse(backup.Status.Path)?.Cluster is { } cluster
-                && (cluster.Namespace, cluster.ClusterId) == (Owner.Namespace(), ClusterId)))),
+            && (backup.FinishedAt() is null
+                || (FindFolder(backup) is { } folder && (backup.Status.CompletedAt is null || folder.GetNumber() == HistoryNumber)))),
     ];
+
+    /// <summary>The number of the history's folder. The agent moves on to another one if the volumes were copied or rewound.</summary>
+    public int HistoryNumber => _historyNumber ??= Created
+        .Where(backup => backup.Spec.StoreRef == Spec.StoreRef && backup.Status.CompletedAt is not null)
+        .Select(FindFolder)
+        .LastOrDefault(folder => folder is not null)?.GetNumber() ?? 1;
 
     public RaftBackup? Unfinished => Current.FirstOrDefault(backup => backup.FinishedAt() is null);
 
@@ -90,6 +98,12 @@ internal sealed class ScheduleView(RaftBackupSchedule schedule, IEnumerable<Raft
         { Location: null } => new("ClusterNotReady", $"RaftCluster {Spec.ClusterRef.Name} is being created or deleted"),
         _ => VerifyRule.FindSpecProblem(Spec.Verification) ?? FindStoreProblem(Spec.StoreRef.Name),
     };
+
+    /// <summary>Returns null unless the backup belongs to the current cluster ID.</summary>
+    private ClusterLocation? FindFolder(RaftBackup backup) => BackupLocation.TryParse(backup.Status.Path)?.Cluster is { } folder
+        && (folder.Namespace, folder.GetIdOfMembers()) == (Owner.Namespace(), ClusterId)
+            ? folder
+            : null;
 
     /// <summary>
     /// Returns the time at which a backup was due. Ignores future times, because one wrong annotation would otherwise stop the schedule.

@@ -80,6 +80,7 @@ internal sealed class ProbeRule() : JobRule<BackupStoreView, RaftBackupStoreStat
         Backups = stored.Backups,
         FirstBackupAt = stored.First.UtcDateTime,
         LastBackupAt = stored.Last.UtcDateTime,
+        StoredBytes = stored.Bytes,
         Keys = stored.Keys,
         Revision = stored.Revision,
         Recoverable = stored is { From: { } from, To: { } to } ? new() { From = from.UtcDateTime, To = to.UtcDateTime } : null,

@@ -70,6 +70,20 @@ public sealed class RestoreRuleTests
     }
 
     [Theory]
+    [InlineData(null, "Completed", "with the writes up to 2026-01-01 10:42:00Z")]
+    [InlineData("too small after a jump", "CompletedWithSmallBump", "too small after a jump")]
+    public void Reports_the_time_of_the_state_and_a_bump_that_is_too_small(string? warning, string reason, string message)
+    {
+        var (simulation, time) = (Create(), new DateTime(2026, 1, 1, 10, 42, 0, DateTimeKind.Utc));
+        (simulation.Agent.BumpWarning, simulation.Agent.StateAt) = (warning, time);
+        simulation.Settle();
+
+        var status = simulation.Cluster.Status;
+        Assert.Equal((reason, time), (status.Condition(ConditionTypes.Restoring).Reason, status.Bootstrap!.StateAt));
+        Assert.EndsWith(message, status.Condition(ConditionTypes.Restoring).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(0, "False")]
     [InlineData(1, "True")]
     public void With_an_invalid_spec_a_restore_is_reported_only_if_it_has_started(int attempts, string restoring)

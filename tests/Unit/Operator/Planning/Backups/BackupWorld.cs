@@ -66,6 +66,11 @@ internal sealed class BackupWorld
 
     public string? LogDamage { get; set; }
 
+    /// <summary>The folder of the cluster ID that the agent finds for a backup.</summary>
+    public int HistoryNumber { get; set; } = 1;
+
+    public string? Rival { get; set; }
+
     public AgentStatus? ArchiverStatus { get; set; }
 
     public RollbackReport? RollbackProgress { get; set; }
@@ -242,7 +247,8 @@ internal sealed class BackupWorld
         {
             Backup = new()
             {
-                Uri = $"s3://primary/{backup.Backup}",
+                Uri = $"s3://primary/{backup.Backup with { Cluster = backup.Backup.Cluster.WithNumber(HistoryNumber) }}",
+                Rival = Rival,
                 StartedAt = Now,
                 CompletedAt = Now,
                 LogIndex = Tasks.Count,

@@ -181,6 +181,45 @@ public sealed class SchedulePlannerTests
     }
 
     [Fact]
+    public void Verifies_and_retains_in_the_folder_that_the_agent_has_found_and_spares_the_earlier_history()
+    {
+        _world.AddSchedule(spec => spec.Retention.Last = 1);
+        _world.Run(minutes: 10);
+
+        _world.HistoryNumber = 2;
+        _world.Run(minutes: 120);
+
+        Assert.All(_world.Tasks.OfType<BackupTask>(), task => Assert.True(task.FindsFolder));
+        Assert.Equal("c1.2", _world.Tasks.OfType<VerifyTask>().Last().Backup.Cluster.ClusterId);
+        Assert.Equal("c1.2", _world.Tasks.OfType<RetentionTask>().Last().Cluster.ClusterId);
+        var folders = _world.All<RaftBackup>().Select(backup => BackupLocation.TryParse(backup.Status.Path)!.Cluster.ClusterId);
+        Assert.Equal(["c1", "c1.2"], folders.Distinct());
+        Assert.Equal("BackupRecent", ClusterStatus().Condition(BackedUp).Reason);
+    }
+
+    [Fact]
+    public void The_cluster_reports_another_writer_that_the_archiver_or_the_last_backup_has_found()
+    {
+        StartArchiving();
+        var quiet = _world.ArchiverStatus!;
+        Assert.Null(FindReport());
+
+        _world.ArchiverStatus = quiet with { Archive = quiet.Archive! with { Rival = "d4" } };
+        _world.Run(minutes: 1);
+        Assert.Contains("d4", FindReport(), StringComparison.Ordinal);
+
+        (_world.ArchiverStatus, _world.Rival) = (quiet, "e5");
+        _world.Run(minutes: 60);
+        Assert.Contains("e5", FindReport(), StringComparison.Ordinal);
+
+        _world.Rival = null;
+        _world.Run(minutes: 60);
+        Assert.Null(FindReport());
+
+        string? FindReport() => Finding.Read(ClusterStatus().Conditions, ConditionTypes.BackupNameShared)?.Message;
+    }
+
+    [Fact]
     public void The_BackedUp_condition_remains_true_for_two_intervals()
     {
         Assert.DoesNotContain(ClusterStatus().Conditions!, condition => condition.Type is BackedUp or Archiving);

@@ -40,6 +40,10 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
 
     public string? Warning { get; set; }
 
+    public string? BumpWarning { get; set; }
+
+    public DateTimeOffset? StateAt { get; set; }
+
     public AgentJobView? Job { get; private set; }
 
     public List<RestoreTask> Attempts { get; } = [];
@@ -108,7 +112,7 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
         else if (kubernetes.Pods.GetValueOrDefault(0) is not { Running: true } pod)
             Fail(AgentFailureReason.MemberUnavailable);
         else if (pod.Claim!.Disk.Cluster?.Value == task.ClusterId)
-            Job = Job with { Result = new() { Restore = new("file:///backup", Stored.Count, task.BumpRevision ?? 0, Warning) } };
+            Job = Job with { Result = new() { Restore = Describe(task) } };
         else if (pod.Claim.Disk.Cluster is not null)
             Fail(AgentFailureReason.MemberRejected);
         else if (++_sent == Messages)
@@ -121,4 +125,7 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
         if (_isImport)
             standby.Import();
     }
+
+    private RestoreResult Describe(RestoreTask task) =>
+        new("file:///backup", Stored.Count, task.BumpRevision ?? 0, Warning) { BumpWarning = BumpWarning, StateAt = StateAt };
 }
