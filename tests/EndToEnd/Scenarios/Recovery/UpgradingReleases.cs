@@ -25,8 +25,6 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
     /// <summary>The highest cluster version of the previous release.</summary>
     private const int ReleasedVersion = 10;
 
-    private const bool RollbackRemainsPossible = ReleasedVersion == ClusterVersion.Latest;
-
     private string Current => Environment.FirstTag;
 
     private CustomResource Cluster => Resource(Sample);
@@ -67,9 +65,8 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
         await ChangeAsync($"upgrade from {Previous} after a backup", Current, async () =>
         {
             await Sample.PatchAsync($$"""{"version": "{{Current}}", "updates": {"backupStoreRef": {"name": "backups"} } }""");
-            var done = await Cluster.WaitAsync("the end of the upgrade", status =>
-                (string?)status["upgrade"]?["state"] == "Completed" && status["upgrade"]?["backup"] is not null);
-            Assert.Equal(RollbackRemainsPossible, (bool)done["upgrade"]!["rollbackPossible"]!);
+            var done = await Cluster.WaitAsync("a higher cluster version", status => (int?)status["clusterVersion"] > ReleasedVersion);
+            Assert.False((bool)done["upgrade"]!["rollbackPossible"]!);
             await Backup((string)done["upgrade"]!["backup"]!).WaitForConditionAsync("Completed");
         });
         await streams.VerifyAsync();
@@ -104,8 +101,7 @@ public sealed class UpgradingReleases(SampleCluster shared) : RecoveryScenario(s
             await Cluster.WaitAsync("the latest cluster version", status => (uint?)status["clusterVersion"] == ClusterVersion.Latest);
         });
 
-        await Cluster.WaitAsync(
-            "the verdict on a rollback", status => (bool?)status["upgrade"]?["rollbackPossible"] == RollbackRemainsPossible);
+        await Cluster.WaitAsync("no rollback is possible", status => (bool?)status["upgrade"]?["rollbackPossible"] == false);
         await streams.VerifyAsync();
     }
 
