@@ -124,6 +124,13 @@ public sealed class RestoredState : IDisposable
     /// <summary>Makes the imported snapshot of a source the data of its standby.</summary>
     public void BeginFollowing(StandbyState state) => _machine.Change(transaction => transaction.BeginFollowing(state));
 
+    /// <inheritdoc cref="StoreTransaction.ReplaceAccessForRestore"/>
+    public void ReplaceAccess(AccessRecords access) => ConvertErrors(() =>
+    {
+        _machine.Change(transaction => transaction.ReplaceAccessForRestore(access));
+        return true;
+    });
+
     /// <summary>Applies what the source has changed since its snapshot.</summary>
     /// <returns>The reason why the changes were not applied, or null.</returns>
     public StoreError? Follow(SourceChanges changes, WriteLimits limits) => ConvertErrors(() =>

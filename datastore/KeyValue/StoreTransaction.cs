@@ -177,6 +177,13 @@ public sealed class StoreTransaction
         JumpTo(checked(_state.Revision + revisionBump));
     }
 
+    /// <summary>Gives restored data the users, roles and quotas of a later state. The quotas count the restored keys.</summary>
+    public void ReplaceAccessForRestore(AccessRecords access)
+    {
+        _auth.Replace(access);
+        _quotas.Replace(access.Quotas);
+    }
+
     /// <summary>Lets a user administer restored data that enables authentication. A new user has no password.</summary>
     public void GrantRootForRestore(string user)
     {

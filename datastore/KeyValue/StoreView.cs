@@ -148,6 +148,16 @@ public sealed class StoreView : IDisposable
     /// <summary>Enumerates the quotas, sorted by prefix. The view must stay open during the enumeration.</summary>
     public IEnumerable<QuotaStatus> Quotas() => QuotaSet.ReadAll(Reader);
 
+    /// <summary>Returns all users, roles and quotas. Do not modify the records.</summary>
+    public AccessRecords ReadAccess() => new()
+    {
+        IsAuthEnabled = Auth.IsEnabled,
+        AuthRevision = Auth.Revision,
+        Users = { Auth.UserRecords.Values },
+        Roles = { Auth.RoleRecords.Values.Select(static role => new RoleRecord { Name = role.Name, Permissions = { role.Permissions } }) },
+        Quotas = { Quotas().Select(static status => status.Quota) },
+    };
+
     public QuotaStatus? FindQuota(ByteString prefix) => QuotaSet.Read(Reader, prefix);
 
     /// <summary>Checks the permissions of the command's caller.</summary>

@@ -36,6 +36,23 @@ internal sealed class AuthTable(Overlay overlay, AuthState state)
         return new(error is null ? CreateResponse(command.OperationCase) : null, error);
     }
 
+    /// <summary>Replaces all users and roles. The auth revision continues above both, so that no client sees one twice.</summary>
+    public void Replace(AccessRecords access)
+    {
+        foreach (var name in State.Users)
+            overlay.Delete(KeyLayout.UserKey(name));
+        foreach (var name in State.Roles)
+            overlay.Delete(KeyLayout.RoleKey(name));
+
+        foreach (var user in access.Users)
+            overlay.Put(KeyLayout.UserKey(user.Name), user.ToByteArray());
+        foreach (var role in access.Roles)
+            overlay.Put(KeyLayout.RoleKey(role.Name), role.ToByteArray());
+
+        var latest = new AuthVersion(access.IsAuthEnabled, Math.Max(State.Revision, access.AuthRevision));
+        State = AuthState.Load(overlay, latest.Next);
+    }
+
     /// <summary>Returns the empty response to a successful change.</summary>
     public static IMessage CreateResponse(Command.OperationOneofCase change) => change switch
     {

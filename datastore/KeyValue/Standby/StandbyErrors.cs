@@ -13,6 +13,9 @@ public static class StandbyErrors
     public static readonly StoreError Frozen = new(
         StoreErrorKind.Unavailable, "raftserver: this cluster is frozen for the promotion of its standby; use that cluster");
 
+    public static readonly StoreError Paused = new(
+        StoreErrorKind.Unavailable, "raftserver: this cluster is being restored to an earlier state; try again shortly");
+
     public static readonly StoreError NotStandby = Precondition("this cluster is not a standby");
 
     public static readonly StoreError OtherCluster = Precondition("the request is for a cluster with another ID");
@@ -31,7 +34,13 @@ public static class StandbyErrors
         StoreErrorKind.InvalidArgument, "raftserver: the request has no action, or an invalid revision, lease or timeout");
 
     /// <summary>Returns the error for clients of a cluster in this state, or null if it serves them.</summary>
-    public static StoreError? ForClients(StandbyState state) => state.IsStandby ? Following : state.IsFrozen ? Frozen : null;
+    public static StoreError? ForClients(StandbyState state) => state switch
+    {
+        { IsStandby: true } => Following,
+        { Pause: not null } => Paused,
+        { IsFrozen: true } => Frozen,
+        _ => null,
+    };
 
     internal static StoreError FrozenByOther(ulong id) =>
         Precondition(string.Create(CultureInfo.InvariantCulture, $"this cluster is already frozen by the promotion {id:x}"));

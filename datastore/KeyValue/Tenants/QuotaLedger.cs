@@ -63,6 +63,19 @@ internal sealed class QuotaLedger(Overlay overlay, QuotaSet quotas)
         return null;
     }
 
+    /// <summary>Replaces all quotas.</summary>
+    /// <exception cref="InvalidDataException">A quota is invalid.</exception>
+    public void Replace(IReadOnlyList<Quota> wanted)
+    {
+        var prefixes = QuotaSet.ReadAll(overlay).Select(static status => status.Quota.Prefix);
+        var removals = prefixes.Except(wanted.Select(static quota => quota.Prefix)).Select(static prefix => new Quota { Prefix = prefix });
+        foreach (var quota in removals.Concat(wanted).ToList())
+        {
+            if (Set(quota) is { } error)
+                throw new InvalidDataException($"A quota is invalid: {error.Message}.");
+        }
+    }
+
     /// <summary>Rejects writes that would exceed a quota. As no alarm is raised, other prefixes are not affected.</summary>
     /// <param name="operations">The operations that are about to run, in order.</param>
     public StoreError? Check(IReadOnlyList<RequestOp> operations) =>

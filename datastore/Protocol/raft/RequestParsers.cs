@@ -20,6 +20,7 @@ public partial class OpenSessionRequest { static OpenSessionRequest() => Unknown
 public partial class PositionRequest { static PositionRequest() => UnknownFields.Discard(ref _parser); }
 public partial class RaiseClusterVersionRequest { static RaiseClusterVersionRequest() => UnknownFields.Discard(ref _parser); }
 public partial class RaiseRevisionRequest { static RaiseRevisionRequest() => UnknownFields.Discard(ref _parser); }
+public partial class ReadAccessRequest { static ReadAccessRequest() => UnknownFields.Discard(ref _parser); }
 public partial class ReadPasswordsRequest { static ReadPasswordsRequest() => UnknownFields.Discard(ref _parser); }
 public partial class SetQuotaRequest { static SetQuotaRequest() => UnknownFields.Discard(ref _parser); }
 public partial class StandbyChange { static StandbyChange() => UnknownFields.Discard(ref _parser); }

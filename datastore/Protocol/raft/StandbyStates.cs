@@ -10,11 +10,16 @@ public partial class StandbyState
     /// <summary>The agent's problem while it cannot rule out that the frozen etcd has accepted writes.</summary>
     public const string Unwatched = "the agent has not watched etcd from its freeze to its stop, so writes may have been missed";
 
+    private const ulong PauseMark = 0xFFFF_FFFF_0000_0000;
+
     public bool IsStandby => Phase is not (Types.Phase.None or Types.Phase.Promoted);
 
     public bool IsPromoting => IsStandby && Phase != Types.Phase.Following;
 
     public bool IsFrozen => FrozenBy != 0;
+
+    /// <summary>The number of the pause if the cluster is frozen for a restore in place, and otherwise null.</summary>
+    public uint? Pause => FrozenBy >= PauseMark ? (uint)(FrozenBy - PauseMark) : null;
 
     /// <summary>Whether the cluster accepts writes, renewals and linearizable reads, and expires leases.</summary>
     public bool Serves => !IsStandby && !IsFrozen;
@@ -30,6 +35,9 @@ public partial class StandbyState
 
     /// <summary>Whether the attempt can only complete after a new check of the running source.</summary>
     public bool IsUnwatched => IsPromoting && Report is { Problem: Unwatched };
+
+    /// <summary>Returns the value of <see cref="FrozenBy"/> during a pause.</summary>
+    public static ulong FreezeOf(uint pause) => PauseMark + pause;
 
     /// <summary>Whether the source works, so that a forced promotion would leave two writable clusters.</summary>
     public bool HasSourceAt(long unixMs) => IsStandby && unixMs - ContactUnixMs < SilenceMs;

@@ -78,6 +78,12 @@ internal sealed class ArchiveService(
             await feed.RunAsync(new LogIndex(request.StartIndex));
         });
 
+    public override Task<AccessRecords> ReadAccess(ReadAccessRequest request, ServerCallContext context)
+    {
+        using var view = host.Require().Node.Store.OpenView();
+        return Task.FromResult(view.ReadAccess());
+    }
+
     private static Task<StateHashes> HashAsync(ArchiveCall call, StoreView view, long revision) =>
         revision <= 0 ? call.HashAsync(view.HashState)
         : revision < view.CompactedRevision ? throw RpcErrors.Create(StoreError.Compacted)

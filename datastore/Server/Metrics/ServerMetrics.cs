@@ -138,7 +138,7 @@ internal sealed class ServerMetrics
         Gauge("raft_server_standby", "Whether the cluster is a standby.", static member => member.Node.Store.Standby.IsStandby ? 1 : 0);
         Gauge(
             "raft_server_frozen", "Whether the cluster is frozen for the promotion of its standby.",
-            static member => member.Node.Store.Standby.IsFrozen ? 1 : 0);
+            static member => member.Node.Store.Standby is { IsFrozen: true, Pause: null } ? 1 : 0);
         Gauge(
             "raft_server_standby_lag_seconds", "A standby has all writes of its source that are older than this. 0 in other clusters.",
             static member => member.Node.Store.Standby.IsStandby ? member.DescribeStandby(TimeProvider.System).LagMs / 1000.0 : 0);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Google.Protobuf;
 using Grpc.Core;
 using Raft.Backup;
 using Raft.Node;
@@ -115,9 +116,15 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
             await StandbyImport.CatchUpAsync(state, start.Source, requests, options, cancellationToken);
         }
 
+        var access = await ReceiveAccessAsync(requests, cancellationToken);
         var end = (await requests.TakeAsync(Part.End, cancellationToken)).End;
         BootstrapErrors.CheckRevisionBump(end.RevisionBump);
         state.EnsureReached(target);
+        if (access is not null)
+        {
+            state.ReplaceAccess(access);
+        }
+
         var position = state.Position;
         var bump = end.Jumps ? RevisionJump.BumpOf(position, DateTimeOffset.UtcNow) : end.RevisionBump;
         var keepsStandby = end.KeepsStandby || start.Format == Format.Source;
@@ -125,6 +132,24 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
         await state.FormClusterAsync(InitialIdentity.GetMembers(identity), history, bump, end.RootUser, keepsStandby);
         logger.BackupRestored(position.Revision, position.LogIndex, bump);
         return new() { Restored = position };
+    }
+
+    private static async Task<AccessRecords?> ReceiveAccessAsync(RestoreRequests requests, CancellationToken cancellationToken)
+    {
+        using var encoded = new MemoryStream();
+        while (await requests.TryTakeAsync(Part.Access, cancellationToken) is { } request)
+        {
+            request.Access.WriteTo(encoded);
+        }
+
+        try
+        {
+            return encoded.Length == 0 ? null : AccessRecords.Parser.ParseFrom(encoded.ToArray());
+        }
+        catch (InvalidProtocolBufferException error)
+        {
+            throw BootstrapErrors.Invalid($"the access records are invalid: {error.Message}");
+        }
     }
 
     private static void CheckSpace(string directory, RestoreStart start)

@@ -106,6 +106,7 @@ internal static class MethodTable
             "raft.v1.Archive",
             new("Snapshot", Admin, Root, AfterBarrier, Refused, Lasting | EndsAtStop),
             new("Position", Read, Root, AfterBarrier, Refused),
+            new("ReadAccess", Admin, Root, AfterBarrier, Refused),
             new("Follow", Admin, Root, AfterBarrier, Refused, Lasting | EndsAtStop)),
         .. Service("raft.v1.Migration", new MethodPolicy("RaiseRevision", Admin, Root, Later, Refused, NotOnStandby)),
         .. Service("raft.v1.Passwords", new MethodPolicy("Ensure", Admin, Root, AfterBarrier, Refused)),

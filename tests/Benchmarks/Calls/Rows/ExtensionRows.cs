@@ -27,6 +27,7 @@ internal static class ExtensionRows
         Row(Standby.Descriptor, "ReadPasswords", new ReadPasswordsRequest()),
         Row(Archive.Descriptor, "Snapshot", new ArchiveSnapshotRequest(), slowWith: Inputs.All),
         Row(Archive.Descriptor, "Position", new PositionRequest()),
+        Row(Archive.Descriptor, "ReadAccess", new ReadAccessRequest()),
         new(Archive.Descriptor, "Follow", FollowAsync),
         Row(Passwords.Descriptor, "Ensure", new EnsurePasswordRequest { User = WideUser, Password = Password }, slowWith: Inputs.All),
         Row(MemberStatus.Descriptor, "Watch", new WatchStatusRequest { Once = true }),

@@ -129,6 +129,7 @@ public sealed class RpcAccessTests : IAsyncLifetime
         ("grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Callers.Clients, new Grpc.Reflection.V1Alpha.ServerReflectionRequest()),
         ("raft.v1.MemberStatus/Watch", Callers.Clients, new WatchStatusRequest()),
         ("raft.v1.Archive/Snapshot", Callers.Root, new ArchiveSnapshotRequest()),
+        ("raft.v1.Archive/ReadAccess", Callers.Root, new ReadAccessRequest()),
         ("raft.v1.Archive/Position", Callers.Root, new PositionRequest { Hash = true }),
         ("raft.v1.Archive/Follow", Callers.Root, new FollowRequest { StartIndex = 2 }),
         ("raft.v1.Bootstrap/Identity", Callers.Peer, new IdentityRequest()),
