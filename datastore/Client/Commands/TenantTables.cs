@@ -2,6 +2,7 @@
 
 using System.Globalization;
 using Google.Protobuf;
+using Raft.Client.Settings;
 using Raft.Protocol;
 using Raft.Protocol.V1;
 
@@ -104,13 +105,7 @@ public static class TenantTables
         from one in list.Quotas
         select new[] { Name(one.Quota.Prefix, "(all)"), Number(one.Keys), Bytes(one.Bytes), Describe(one.Quota) });
 
-    public static string Bytes(long bytes) => bytes switch
-    {
-        >= 1L << 30 => $"{Number(bytes / (double)(1L << 30), "0.#")} GiB",
-        >= 1L << 20 => $"{Number(bytes / (double)(1L << 20), "0.#")} MiB",
-        >= 1L << 10 => $"{Number(bytes / (double)(1L << 10), "0.#")} KiB",
-        _ => $"{Number(bytes)} B",
-    };
+    public static string Bytes(long bytes) => ByteSize.Format(bytes);
 
     private static string FindBusiest(IEnumerable<LoadRow> rows, Func<LoadRow, string> getLimit) =>
         rows.OrderByDescending(static row => row.SecondsPerSecond).Select(getLimit).FirstOrDefault(static limit => limit.Length > 0, "");

@@ -19,6 +19,14 @@ public static partial class ByteSize
         return bytes is 0 or (>= 1 and <= 1L << 50) ? (long)Math.Round(bytes) : null;
     }
 
+    public static string Format(long bytes) => bytes switch
+    {
+        >= 1L << 30 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1L << 30):0.#} GiB"),
+        >= 1L << 20 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1L << 20):0.#} MiB"),
+        >= 1L << 10 => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1L << 10):0.#} KiB"),
+        _ => string.Create(CultureInfo.InvariantCulture, $"{bytes:N0} B"),
+    };
+
     [GeneratedRegex(@"^\s*(?<number>[0-9]+(\.[0-9]+)?(E\+?[0-9]+)?)\s*((?<unit>[KMGT])(?<i>I)?)?B?\s*$")]
     private static partial Regex Pattern();
 }
