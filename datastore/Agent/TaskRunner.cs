@@ -3,6 +3,7 @@
 using Raft.Agent.Archiving;
 using Raft.Agent.Backups;
 using Raft.Agent.Following;
+using Raft.Agent.InPlace;
 using Raft.Agent.Layout;
 using Raft.Agent.Mirroring;
 using Raft.Agent.Restoring;
@@ -115,6 +116,20 @@ internal sealed class TaskRunner(ILogger logger)
                 {
                     var restorer = new ClusterRestorer(restore, repository, Safeguards, Report, logger);
                     return await restorer.RunAsync(cancellationToken);
+                }
+
+            case RestorePreviewTask preview:
+                using (var repository = Open(preview.Store))
+                {
+                    var previewer = new RestorePreviewer(preview, repository, Safeguards, Report, Time, logger);
+                    return new() { Preview = await previewer.RunAsync(cancellationToken) };
+                }
+
+            case SaveTask save:
+                using (var repository = Open(save.Store))
+                {
+                    var saver = new StateSaver(save, repository, Safeguards, Report, Time, logger);
+                    return new() { Saved = await saver.RunAsync(cancellationToken) };
                 }
 
             case ArchiveTask { FindsFolder: true } archive:

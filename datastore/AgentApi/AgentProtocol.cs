@@ -46,10 +46,7 @@ public static class AgentProtocol
         // The serializer escapes all characters outside ASCII, so the length equals the size in bytes.
         var json = JsonSerializer.Serialize(result, Options);
         if (json.Length > ResultBytesMax && result.Contents is { Clusters.Count: > 0 } contents)
-        {
-            var shorter = contents with { Clusters = [.. contents.Clusters.SkipLast(1)], Omitted = contents.Omitted + 1 };
-            return Encode(result with { Contents = shorter });
-        }
+            return Encode(result with { Contents = Shorten(contents) });
 
         if (json.Length > ResultBytesMax && result.Rollback is { Keys: [_, ..] keys } preview)
             return Encode(result with { Rollback = preview with { Keys = [.. keys.SkipLast(1)] } });
@@ -67,6 +64,15 @@ public static class AgentProtocol
 
     /// <summary>Returns null if the text is not a status of this protocol version.</summary>
     public static AgentStatus? TryDecodeStatus(string? json) => TryDecode<AgentStatus>(json);
+
+    /// <summary>A restore needs the list of clusters, so their outlines go first.</summary>
+    private static StoreContents Shorten(StoreContents contents)
+    {
+        if (contents.Clusters.LastOrDefault(static cluster => cluster.Outline is not null) is not { } last)
+            return contents with { Clusters = [.. contents.Clusters.SkipLast(1)], Omitted = contents.Omitted + 1 };
+
+        return contents with { Clusters = [.. contents.Clusters.Select(one => one == last ? one with { Outline = null } : one)] };
+    }
 
     private static T? TryDecode<T>(string? json)
         where T : AgentMessage

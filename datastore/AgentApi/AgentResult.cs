@@ -17,6 +17,10 @@ public sealed record AgentResult : AgentMessage
     /// <summary>Set by <see cref="RestoreTask"/>, unless an earlier attempt had already initialized the member.</summary>
     public RestoreResult? Restore { get; init; }
 
+    public RestorePreview? Preview { get; init; }
+
+    public SavedState? Saved { get; init; }
+
     /// <summary>True if an optional restore has found no backup.</summary>
     public bool? StartedEmpty { get; init; }
 

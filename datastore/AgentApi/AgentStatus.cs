@@ -16,6 +16,9 @@ public sealed record AgentStatus : AgentMessage
 
     public RollbackReport? Rollback { get; init; }
 
+    /// <summary>Set by <see cref="SaveTask"/>.</summary>
+    public bool? AwaitsPause { get; init; }
+
     /// <summary>Set by <see cref="OldSourceTask"/>.</summary>
     public bool? IsOldSourceWritable { get; init; }
 

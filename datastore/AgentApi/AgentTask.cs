@@ -13,6 +13,8 @@ namespace Raft.AgentApi;
 [JsonDerivedType(typeof(RetentionTask), "retention")]
 [JsonDerivedType(typeof(DeleteTask), "delete")]
 [JsonDerivedType(typeof(RestoreTask), "restore")]
+[JsonDerivedType(typeof(RestorePreviewTask), "restore-preview")]
+[JsonDerivedType(typeof(SaveTask), "save")]
 [JsonDerivedType(typeof(ArchiveTask), "archive")]
 [JsonDerivedType(typeof(MirrorTask), "mirror")]
 [JsonDerivedType(typeof(RollbackTask), "rollback")]
@@ -89,6 +91,9 @@ public sealed record RestoreTask(
 
     /// <summary>True in the recovery of a standby or a frozen source, which then remains one.</summary>
     public bool? KeepsStandby { get; init; }
+
+    /// <summary>The <see cref="SavedState.Access"/> that replaces the restored users, roles and quotas.</summary>
+    public string? Access { get; init; }
 
     /// <summary>If set, the restore creates this snapshot file instead, and ignores the member and the IDs.</summary>
     public string? SnapshotFile { get; init; }

@@ -30,4 +30,21 @@ public sealed record StoredCluster(ClusterLocation Cluster, int Backups, DateTim
 
     /// <summary>Why a backup cannot be read.</summary>
     public AgentFailureReason? Problem { get; init; }
+
+    /// <summary>Null if it does not fit into the result.</summary>
+    public HistoryOutline? Outline { get; init; }
 }
+
+/// <summary>What a timeline shows of a history beside its backups.</summary>
+/// <param name="Periods">The times that can be restored, in order.</param>
+/// <param name="IsLatest">Whether a restore of the latest state selects this history by itself.</param>
+public sealed record HistoryOutline(IReadOnlyList<RestorablePeriod> Periods, bool IsLatest)
+{
+    /// <summary>The ID of the history that it continues.</summary>
+    public string? Parent { get; init; }
+
+    /// <summary>The time of the parent's state from which it continues.</summary>
+    public DateTimeOffset? ForkAt { get; init; }
+}
+
+public sealed record RestorablePeriod(DateTimeOffset From, DateTimeOffset To);

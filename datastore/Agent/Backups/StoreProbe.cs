@@ -12,7 +12,7 @@ internal static class StoreProbe
     public static async Task<StoreContents> RunAsync(BackupRepository repository, ProbeTask task, CancellationToken cancellationToken)
     {
         var prefix = ObjectNames.GetPrefix(task.Namespace);
-        await CheckAccessAsync(repository, $"{prefix}probe_{Guid.NewGuid():N}", cancellationToken);
+        await CheckAccessAsync(repository, task.Namespace, cancellationToken);
 
         // Check only the manifests, which use the same key as their data, and each chain's oldest segment, which uses its oldest key.
         Dictionary<(ClusterLocation, ulong), SegmentName> oldestSegments = [];
@@ -34,30 +34,10 @@ internal static class StoreProbe
         return await ListAsync(repository, task, cancellationToken);
     }
 
-    private static async Task<StoreContents> ListAsync(BackupRepository repository, ProbeTask task, CancellationToken cancellationToken)
+    /// <summary>Writes, reads and deletes a test object.</summary>
+    public static async Task CheckAccessAsync(BackupRepository repository, string @namespace, CancellationToken cancellationToken)
     {
-        List<StoredCluster> clusters;
-        try
-        {
-            clusters = await StoreInventory.ListAsync(repository, prefix: "", cancellationToken);
-        }
-        catch (Exception error) when (error.ToFailure().Reason == AgentFailureReason.AccessDenied)
-        {
-            // The credentials can be limited to one namespace.
-            clusters = await StoreInventory.ListAsync(repository, ObjectNames.GetPrefix(task.Namespace), cancellationToken);
-        }
-
-        var ownFirst = clusters.OrderBy(found => found.Cluster.Namespace != task.Namespace);
-        var described = await StoreInventory.DescribeAsync(repository, ownFirst, cancellationToken);
-        var names = clusters.Where(found => found.Cluster.Namespace == task.Namespace).Select(found => found.Cluster.Name).ToHashSet();
-        return new StoreContents(described, clusters.Count - described.Count)
-        {
-            HasBackups = task.NewClusters?.ToDictionary(cluster => cluster.Key, cluster => names.Contains(cluster.Value)),
-        };
-    }
-
-    private static async Task CheckAccessAsync(BackupRepository repository, string name, CancellationToken cancellationToken)
-    {
+        var name = $"{ObjectNames.GetPrefix(@namespace)}probe_{Guid.NewGuid():N}";
         var content = RandomNumberGenerator.GetBytes(64);
         await repository.Store.PutAsync(name, await repository.EncryptAsync(name, content, cancellationToken), cancellationToken);
         try
@@ -73,6 +53,28 @@ internal static class StoreProbe
         }
 
         await repository.Store.DeleteAsync(name, cancellationToken);
+    }
+
+    private static async Task<StoreContents> ListAsync(BackupRepository repository, ProbeTask task, CancellationToken cancellationToken)
+    {
+        List<StoredCluster> clusters;
+        try
+        {
+            clusters = await StoreInventory.ListAsync(repository, prefix: "", cancellationToken);
+        }
+        catch (Exception error) when (error.ToFailure().Reason == AgentFailureReason.AccessDenied)
+        {
+            // The credentials can be limited to one namespace.
+            clusters = await StoreInventory.ListAsync(repository, ObjectNames.GetPrefix(task.Namespace), cancellationToken);
+        }
+
+        var ownFirst = clusters.OrderBy(found => found.Cluster.Namespace != task.Namespace);
+        var described = await StoreListing.DescribeAsync(repository, [.. ownFirst], cancellationToken);
+        var names = clusters.Where(found => found.Cluster.Namespace == task.Namespace).Select(found => found.Cluster.Name).ToHashSet();
+        return new StoreContents(described, clusters.Count - described.Count)
+        {
+            HasBackups = task.NewClusters?.ToDictionary(cluster => cluster.Key, cluster => names.Contains(cluster.Value)),
+        };
     }
 
     private static async Task CheckKeyAsync(Task read)

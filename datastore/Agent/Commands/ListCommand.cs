@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
+using Raft.Agent.Histories;
 using Raft.Agent.Layout;
+using Raft.AgentApi;
 using Raft.Client.Commands;
 
 namespace Raft.Agent.Commands;
@@ -29,6 +31,10 @@ internal static class ListCommand
         }).ToList();
 
         var paragraphs = clusters.Select(Format).DefaultIfEmpty($"{call.DescribeSelection(repository)} has no backups.").ToList();
+        var names = histories.GroupBy(static history => $"{history.Folder.Namespace}/{history.Folder.Name}");
+        paragraphs.AddRange(names.Select(name => DrawTimeline(name.Key, [.. name], repository.Site)));
+        if (histories.Count > 0)
+            paragraphs.Add(Timeline.Legend);
         if (stored.CountBy(static one => (one.Cluster.Namespace, one.Cluster.Name)).Any(static name => name.Value > 1))
             paragraphs.Add("No retention applies to a history that has ended. To delete one, remove its folder.");
         call.Print(new { Clusters = clusters }, string.Join("\n\n", paragraphs));
@@ -40,7 +46,7 @@ internal static class ListCommand
 
     private static ListedCluster Describe(StoredHistory history)
     {
-        var (cluster, catalog, archive) = history;
+        var (cluster, catalog, _) = history;
         var verified = catalog.Backups.FirstOrDefault(static backup => backup.Integrity == BackupIntegrity.Verified)?.Manifest.StartedAt;
         var readable =
             from backup in catalog.Backups
@@ -54,7 +60,7 @@ internal static class ListCommand
         var unreadable =
             catalog.Unreadable.Select(static one => new ListedBackup(one.Location.BackupId, one.StoredAt, $"{one.Failure.Reason}"));
         var age = (long?)(DateTimeOffset.UtcNow - verified)?.TotalSeconds;
-        return new($"{cluster}", age, FindPeriods(catalog, archive), [.. readable, .. unreadable])
+        return new($"{cluster}", age, HistoryOutlines.FindPeriods(history), [.. readable, .. unreadable])
         {
             History = history.Description?.Id,
             Parent = history.Ancestors is [var parent, ..] ? parent.Location ?? parent.ClusterId : null,
@@ -63,30 +69,22 @@ internal static class ListCommand
         };
     }
 
-    /// <summary>Each chain covers the times from its oldest backup to its head. Concurrent archivers can write overlapping ones.</summary>
-    private static List<Period> FindPeriods(BackupCatalog catalog, LogArchive archive)
+    private static string DrawTimeline(string name, List<StoredHistory> histories, string? site)
     {
-        List<Period> periods = [];
-        var covered =
-            from chain in archive.Chains
-            let start = chain.SelectBases(catalog.Backups).LastOrDefault(backup => !LacksSegment(chain, backup))?.Manifest.CompletedAt
-            where start <= chain.Head?.CompleteAt
-            orderby start
-            select new Period(start!.Value, chain.Head!.CompleteAt!.Value);
-        foreach (var period in covered)
-        {
-            if (periods is not [.., var last] || period.From > last.To)
-                periods.Add(period);
-            else if (period.To > last.To)
-                periods[^1] = last with { To = period.To };
-        }
-
-        return periods;
+        var bars =
+            from history in histories
+            let outline = HistoryOutlines.Create(history, histories, site)
+            let readable = history.Catalog.Backups.Select(static backup => backup.Manifest.CompletedAt)
+            let backups = readable.Concat(history.Catalog.Unreadable.Select(static backup => backup.StoredAt)).ToList()
+            where backups.Count > 0
+            select new TimelineBar(history.Folder.ClusterId, backups, [.. outline.Periods.Select(static one => (one.From, one.To))])
+            {
+                Parent = outline.Parent,
+                ForkAt = outline.ForkAt,
+                IsLatest = outline.IsLatest,
+            };
+        return Timeline.Draw($"Timeline of {name}", [.. bars]);
     }
-
-    /// <summary>A segment that the head names, but the listing does not, has no size.</summary>
-    private static bool LacksSegment(LogChain chain, StoredBackup backup) =>
-        chain.Segments.Any(segment => segment.Bytes == 0 && segment.Name.Last > backup.Manifest.LogIndex);
 
     private static string Format(ListedCluster cluster)
     {
@@ -107,7 +105,8 @@ internal static class ListCommand
     }
 
     /// <param name="LastVerifiedAgeSeconds">The age of the data in the newest verified backup, or null if there is none.</param>
-    private sealed record ListedCluster(string Cluster, long? LastVerifiedAgeSeconds, List<Period> Restorable, List<ListedBackup> Backups)
+    private sealed record ListedCluster(
+        string Cluster, long? LastVerifiedAgeSeconds, List<RestorablePeriod> Restorable, List<ListedBackup> Backups)
     {
         public string? History { get; init; }
 
@@ -122,8 +121,6 @@ internal static class ListCommand
 
         public string? Uri { get; init; }
     }
-
-    private sealed record Period(DateTimeOffset From, DateTimeOffset To);
 
     /// <param name="State">The result of the verification, or why the manifest cannot be read.</param>
     private sealed record ListedBackup(string Id, DateTimeOffset CompletedAt, string State)

@@ -28,12 +28,18 @@ internal sealed record HistoryDescription(string? Id, DateTimeOffset? BeganAt, b
 /// <param name="ForkIndex">The last entry of its log that the next history has taken over.</param>
 internal sealed record Ancestor(string? ClusterId, string? Id, DateTimeOffset? BeganAt, string? Location, ulong ForkIndex)
 {
+    /// <summary>The time of the last command up to that entry, if the data has times.</summary>
+    public DateTimeOffset? ForkAt { get; init; }
+
     public static Ancestor From(HistoryAncestor record) => new(
         HistoryDescription.FormatId(record.ClusterId),
         HistoryDescription.FormatId(record.Id),
         HistoryDescription.ToTime(record.BeganUnixMs),
         record.Location is "" ? null : record.Location,
-        record.Fork?.LogIndex ?? 0);
+        record.Fork?.LogIndex ?? 0)
+    {
+        ForkAt = HistoryDescription.ToTime(record.Fork?.ClockUnixMs ?? 0),
+    };
 
     /// <param name="id">The identity in the folder.</param>
     public bool MayBeIn(ClusterLocation folder, string? id) => Location is null

@@ -22,13 +22,17 @@ internal sealed class ClusterRestorer(
 
     private readonly RestoreChoices _choices = new(task);
 
+    /// <summary>Starts an attempt to restore the named object.</summary>
+    /// <param name="parent">The history that the object belongs to, if it is a backup.</param>
+    public delegate IRestoreAttempt Begin(string name, HistoryAncestor? parent);
+
     /// <returns>An empty result if an earlier attempt has already initialized the member.</returns>
     public async Task<AgentResult> RunAsync(CancellationToken cancellationToken)
     {
         if (task.SnapshotFile is { } file)
         {
             return await RestoreAsync(
-                (name, parent) => new FileRestore(file, task.BumpRevision, parent, name, report, cancellationToken), cancellationToken);
+                (name, parent) => FileRestore.Begin(file, task.BumpRevision, parent, name, report, cancellationToken), cancellationToken);
         }
 
         if (task.Member.Endpoints is not [var endpoint])
@@ -52,13 +56,23 @@ internal sealed class ClusterRestorer(
 
         RequireJumps(identity);
         var ids = (task.ClusterId, task.MemberId);
+        var access = task.Access is { } saved ? await SavedAccess.ReadAsync(repository, saved, cancellationToken) : null;
         return await RestoreAsync(
-            (name, parent) => new RestoreCall(member, ids, CreateEnd(parent), name, report, cancellationToken), cancellationToken);
+            (name, parent) => new RestoreCall(member, ids, CreateEnd(parent), name, report, cancellationToken) { Access = access },
+            cancellationToken);
     }
 
-    /// <summary>Starts an attempt to restore the named object.</summary>
-    /// <param name="parent">The history that the object belongs to, if it is a backup.</param>
-    private delegate IRestoreAttempt Begin(string name, HistoryAncestor? parent);
+    /// <summary>Restores the origin of the task, and leaves the destination to the attempts.</summary>
+    public async Task<AgentResult> RestoreAsync(Begin begin, CancellationToken cancellationToken) => new()
+    {
+        Restore = task.Origin switch
+        {
+            RestoreOrigin.NamedBackup named => await RestoreNamedAsync(begin, named, cancellationToken),
+            RestoreOrigin.NewestBackup newest => await RestoreNewestAsync(begin, newest, cancellationToken),
+            RestoreOrigin.EtcdSnapshot snapshot => await ImportAsync(begin, snapshot.Key, cancellationToken),
+            _ => throw new AgentException(AgentFailureReason.InvalidTask, "A restore must have an origin."),
+        },
+    };
 
     /// <summary>An earlier member would ignore the jump, and use revisions twice. An empty member reports only its release.</summary>
     private void RequireJumps(IdentityResponse member)
@@ -79,17 +93,6 @@ internal sealed class ClusterRestorer(
         RevisionBump = task.BumpRevision ?? 0,
         RootUser = task.RootUser ?? "",
         KeepsStandby = task.KeepsStandby == true,
-    };
-
-    private async Task<AgentResult> RestoreAsync(Begin begin, CancellationToken cancellationToken) => new()
-    {
-        Restore = task.Origin switch
-        {
-            RestoreOrigin.NamedBackup named => await RestoreNamedAsync(begin, named, cancellationToken),
-            RestoreOrigin.NewestBackup newest => await RestoreNewestAsync(begin, newest, cancellationToken),
-            RestoreOrigin.EtcdSnapshot snapshot => await ImportAsync(begin, snapshot.Key, cancellationToken),
-            _ => throw new AgentException(AgentFailureReason.InvalidTask, "A restore must have an origin."),
-        },
     };
 
     private async Task<RestoreResult?> RestoreNamedAsync(

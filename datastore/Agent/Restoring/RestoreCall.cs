@@ -23,6 +23,9 @@ internal sealed class RestoreCall(
 
     private RestoreProgress _progress = new(0, 0, 0);
 
+    /// <summary>The encoded users, roles and quotas that replace the restored ones, or null.</summary>
+    public byte[]? Access { get; init; }
+
     public Task SendSnapshotAsync(RestoreStart start, Stream snapshot) =>
         SendSnapshotAsync(start, snapshot.ReadChunksAsync(cancellationToken));
 
@@ -55,6 +58,9 @@ internal sealed class RestoreCall(
 
     public async Task<InitializeFromResponse> CompleteAsync()
     {
+        foreach (var chunk in Access?.Chunk(MessageBytesMax) ?? [])
+            await SendAsync(new() { Access = UnsafeByteOperations.UnsafeWrap(chunk) });
+
         await SendAsync(new() { End = end });
         await _call.RequestStream.CompleteAsync();
         return await ReceiveAsync();

@@ -73,6 +73,9 @@ internal sealed class BackupScenario : IAsyncDisposable
 
     public ArchiveTask Archiving() => new(Store, Location, Members, TimeSpan.FromMilliseconds(200), Schedule);
 
+    public TaskRunner CreateRunner() =>
+        new(new ScenarioLogger()) { Safeguards = Safeguards, CreateStore = (settings, _, _) => Bucket.Open(settings) };
+
     public RunningArchiver StartArchiver(ArchiveTask? task = null) => new(CreateRunner(), task ?? Archiving());
 
     public BackupRepository OpenRepository() => new(Bucket.Open(), Encryption);
@@ -181,7 +184,4 @@ internal sealed class BackupScenario : IAsyncDisposable
             return (await client.MemberListAsync(new())).Members.All(static member => member.ClientURLs.Count > 0);
         });
     }
-
-    private TaskRunner CreateRunner() =>
-        new(new ScenarioLogger()) { Safeguards = Safeguards, CreateStore = (settings, _, _) => Bucket.Open(settings) };
 }
