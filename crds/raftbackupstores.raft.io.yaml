@@ -462,6 +462,30 @@ spec:
                             format: date-time
                             description: Latest time to which the cluster can be restored.
                         description: Range for point-in-time recovery.
+                      ranges:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            from:
+                              type: string
+                              format: date-time
+                              description: Start of the most recent continuous recovery window.
+                            to:
+                              type: string
+                              format: date-time
+                              description: Latest time to which the cluster can be restored.
+                        description: All ranges that can be restored, in order, if there are gaps between them.
+                      parent:
+                        type: string
+                        description: ID of the history that this one continues.
+                      forkAt:
+                        type: string
+                        format: date-time
+                        description: Time of the parent's state from which it continues.
+                      latest:
+                        type: boolean
+                        description: True if an automatic restore would select this history.
                       problem:
                         type: string
                         description: Why a backup cannot be read, for example KeyMissing.

@@ -33,6 +33,8 @@ public static class ActionKinds
     public const string RepairMember = "RepairMember";
     public const string ReplaceMember = "ReplaceMember";
     public const string ApproveRecovery = "ApproveRecovery";
+    public const string ApproveRestore = "ApproveRestore";
+    public const string CancelRestore = "CancelRestore";
     public const string ChooseData = "ChooseData";
     public const string Salvage = "Salvage";
     public const string RestoreBackup = "RestoreBackup";

@@ -20,6 +20,9 @@ public static class Phases
     /// <summary>The operator is replacing a member.</summary>
     public const string Healing = "Healing";
 
+    /// <summary>The cluster serves no writes, because it is being restored in place.</summary>
+    public const string Restoring = "Restoring";
+
     /// <summary>The operator is moving the members to other volumes.</summary>
     public const string Moving = "Moving";
 

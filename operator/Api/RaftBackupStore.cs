@@ -91,6 +91,18 @@ public sealed record StoredClusterStatus
     [Description("Range for point-in-time recovery.")]
     public RecoverableRangeStatus? Recoverable { get; set; }
 
+    [Description("All ranges that can be restored, in order, if there are gaps between them.")]
+    public IList<RecoverableRangeStatus>? Ranges { get; set; }
+
+    [Description("ID of the history that this one continues.")]
+    public string? Parent { get; set; }
+
+    [Description("Time of the parent's state from which it continues.")]
+    public DateTime? ForkAt { get; set; }
+
+    [Description("True if an automatic restore would select this history.")]
+    public bool? Latest { get; set; }
+
     [Description("Why a backup cannot be read, for example KeyMissing.")]
     public string? Problem { get; set; }
 }

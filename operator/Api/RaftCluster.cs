@@ -16,11 +16,13 @@ namespace Raft.Operator.Api;
 [ScaleSubresource(".spec.replicas", ".status.replicas", ".status.selector")]
 [GenericAdditionalPrinterColumn(".status.readyReplicas", "Ready", "integer", Description = "Number of healthy voting members.")]
 [GenericAdditionalPrinterColumn(".spec.replicas", "Desired", "integer", Description = "Desired number of members.")]
-[GenericAdditionalPrinterColumn(".status.phase", "Phase", "string", Description = "Current activity of the cluster.")]
+[GenericAdditionalPrinterColumn(".status.summary", "Phase", "string", Description = "Current activity, or why the cluster waits.")]
 [GenericAdditionalPrinterColumn(".status.leader", "Leader", "string", Description = "Name of the leader.")]
 [GenericAdditionalPrinterColumn(".status.currentVersion", "Version", "string", Description = "Version of the members.")]
 [GenericAdditionalPrinterColumn(
     ".status.conditions[?(@.type==\"Available\")].status", "Available", "string", Description = "Whether the cluster accepts writes.")]
+[GenericAdditionalPrinterColumn(".status.faultTolerance", "Tolerates", "integer", Description = "Number of members that can fail.")]
+[GenericAdditionalPrinterColumn(".status.backup.lastVerifiedAt", "Verified", "date", Description = "Age of the last verified backup.")]
 [GenericAdditionalPrinterColumn(".metadata.creationTimestamp", "Age", "date")]
 [GenericAdditionalPrinterColumn(
     ".status.conditions[?(@.type==\"Progressing\")].message", "Doing", "string", Priority = PrinterColumnPriority.WideView,

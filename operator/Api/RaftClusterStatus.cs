@@ -6,24 +6,31 @@ namespace Raft.Operator.Api;
 
 /// <summary>The observed state of a cluster.</summary>
 /// <remarks>
-/// The IDs, <see cref="Bootstrapped"/>, <see cref="Mirroring"/>, <see cref="Recovery"/> and <see cref="FencedVolumes"/> have a dedicated
-/// field manager. The operator records them before it acts on them. It derives all other fields from the latest observation.
+/// The IDs, <see cref="Bootstrapped"/>, <see cref="Mirroring"/>, <see cref="Recovery"/>, <see cref="RestoreInPlace"/> and
+/// <see cref="FencedVolumes"/> have a dedicated field manager. The operator records them before it acts on them. It derives all other
+/// fields from the latest observation.
 /// </remarks>
 [Description("Observed state of the cluster. The operator writes it.")]
 public sealed class RaftClusterStatus
 {
     [Description(
-        "Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Degraded, QuorumLost, Hibernated, Waking, Paused, "
-        + "Invalid or Deleting. In place of Running, a standby has Following or Stalled, and its frozen source has Frozen.")]
+        "Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Restoring, Degraded, QuorumLost, Hibernated, Waking, "
+        + "Paused, Invalid or Deleting. In place of Running, a standby has Following or Stalled, and its frozen source has Frozen.")]
     public string? Phase { get; set; }
+
+    [Description("The phase or, while the cluster needs a user, Stalled and the reason. kubectl get shows it.")]
+    public string? Summary { get; set; }
+
+    [Description("Number of further members that can fail without a loss of quorum. Unset without a quorum.")]
+    public int? FaultTolerance { get; set; }
 
     [Description("Generation of the resource that this status describes.")]
     public long? ObservedGeneration { get; set; }
 
-    [Description("ID of the Raft cluster, in hexadecimal. Only a recovery from quorum loss changes it.")]
+    [Description("ID of the Raft cluster, in hexadecimal. Only a recovery or a restore in place changes it.")]
     public string? ClusterId { get; set; }
 
-    [Description("ID of the first member, in hexadecimal. Only a recovery from quorum loss changes it.")]
+    [Description("ID of the first member, in hexadecimal. Only a recovery or a restore in place changes it.")]
     public string? FirstMemberId { get; set; }
 
     [Description("Whether the cluster has been bootstrapped. The operator never bootstraps a cluster twice.")]
@@ -45,6 +52,9 @@ public sealed class RaftClusterStatus
 
     [Description("State of the latest recovery from quorum loss. Unset if the operator has never proposed one.")]
     public RecoveryStatus? Recovery { get; set; }
+
+    [Description("State of the latest restore in place. Unset if none has been requested.")]
+    public InPlaceStatus? RestoreInPlace { get; set; }
 
     [Description("Persistent volumes of fenced members. They may contain writes that were lost in a recovery.")]
     public IList<FencedVolume>? FencedVolumes { get; set; }
@@ -259,6 +269,12 @@ public static class ConditionTypes
 
     /// <summary>A restore or a migration is loading data. Absent if the cluster started empty.</summary>
     public const string Restoring = "Restoring";
+
+    /// <summary>A restore in place is being prepared or carried out. Absent until this is first requested.</summary>
+    public const string RestoringInPlace = "RestoringInPlace";
+
+    /// <summary>The cluster has restored itself from a backup within the last day. Absent until this happens.</summary>
+    public const string DataRestored = "DataRestored";
 
     /// <summary>The last attempt to load the data has failed. Absent if the cluster started empty.</summary>
     public const string BootstrapFailed = "BootstrapFailed";

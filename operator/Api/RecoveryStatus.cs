@@ -48,7 +48,7 @@ public sealed record RecoverySurvivor
 /// <summary>A completed backup. The restore does not depend on the RaftBackup, which may expire during the recovery.</summary>
 public sealed record RecoveryBackup
 {
-    [Description("Name of the RaftBackup.")]
+    [Description("Name of the RaftBackup or, in a restore in place, the ID of the backup.")]
     public string Name { get; init; } = string.Empty;
 
     [Description("Name of the RaftBackupStore.")]
@@ -57,11 +57,17 @@ public sealed record RecoveryBackup
     [Description("Path of the backup in the store.")]
     public string Path { get; init; } = string.Empty;
 
-    [Description("Index of the last log entry in the backup.")]
+    [Description("Index of the last log entry in the backup or, in a restore in place, in the state.")]
     public long LogIndex { get; init; }
 
-    [Description("Index at which the restore stops, because later data is unusable. If unset, it replays the entire archived log.")]
+    [Description("Index at which the restore stops. If unset, it replays the entire archived log.")]
     public long? TargetIndex { get; init; }
+
+    [Description("Revision at which a restore in place stops instead.")]
+    public long? TargetRevision { get; init; }
+
+    [Description("Object with the users, roles and quotas that a restore in place carries into the restored state.")]
+    public string? Access { get; init; }
 }
 
 /// <summary>A persistent volume that the operator retained when it fenced a member.</summary>
@@ -100,4 +106,7 @@ public static class RecoveryStates
 
     /// <summary>The cluster has returned to its full size.</summary>
     public const string Done = "Done";
+
+    /// <summary>Whether a recovery is proposed or under way, and has not formed the new cluster yet.</summary>
+    public static bool LacksQuorum(this RecoveryStatus? recovery) => recovery?.State is Proposed or Approved or Fencing or Reforming;
 }

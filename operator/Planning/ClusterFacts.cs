@@ -77,6 +77,17 @@ internal class ClusterFacts
     /// <inheritdoc cref="MemberReport.AreVolumesFull"/>
     public bool AreVolumesFull => Leader?.Identity?.Status?.AreVolumesFull == true;
 
+    /// <inheritdoc cref="MemberReport.Pause"/>
+    public uint? Pause => Leader?.Identity?.Status?.Pause;
+
+    /// <summary>Whether a restore in place has begun to fence the members, and the restored one does not serve yet.</summary>
+    public bool IsReplacingInPlace => Status is { RestoreInPlace.State: InPlaceStates.Restoring, Recovery: { } recovery }
+        && recovery.State is RecoveryStates.Fencing or RecoveryStates.Reforming
+        && recovery.Proposal == Status.RestoreInPlace.Proposal;
+
+    /// <summary>Whether a restore in place has been approved and begun, so that other operations wait.</summary>
+    public bool IsRestoringInPlace => Status.RestoreInPlace?.State == InPlaceStates.Saving || IsReplacingInPlace;
+
     /// <summary>The leader's report. Null without a leader, and in an ordinary cluster.</summary>
     public StandbyView? Standby => Leader?.Identity?.Status?.Standby;
 

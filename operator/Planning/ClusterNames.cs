@@ -32,6 +32,9 @@ internal sealed record ClusterNames(string Cluster, string Namespace)
 
     public string RestoreJob => $"{Cluster}-restore";
 
+    /// <summary>Name of the Job that previews a restore in place, and of the later one that saves the current state.</summary>
+    public string PreparationJob => $"{Cluster}-prepare-restore";
+
     public string MirrorDeployment => $"{Cluster}-mirror";
 
     public string FollowDeployment => $"{Cluster}-follow";

@@ -26,6 +26,10 @@ internal sealed class ClusterView : ClusterFacts
         Ongoing = (desired.Cluster.Spec.Updates.Hold ? Operations.Hold : Operations.None)
             | Sleep.ToOperations() | Secrets.Operations | Upgrade.Operations | Move.Operations;
 
+
+        // A new pod that cannot start may need a correction from the spec.
+        var needsCorrection = IsReplacingInPlace && Slots.Any(slot => slot.Volume?.MemberId is null && slot.IsStuckAt(now));
+        Ongoing |= IsRestoringInPlace && !needsCorrection ? Operations.RestoreInPlace : Operations.None;
         Growth = new(facts, Progress, Move, Upgrade.Image, Ongoing);
         Ongoing |= Growth.Operations;
         Ongoing |= Move.IsReadyInPlace && Precedence.Allows(DueChange.MoveInPlace, Ongoing) ? Operations.MoveInPlace : Operations.None;

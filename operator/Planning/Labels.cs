@@ -97,6 +97,12 @@ internal static class Labels
     /// <summary>RaftCluster annotation: set by a user to approve <c>status.recovery.proposal</c>. The operator removes it.</summary>
     public const string ApproveRecovery = "raft.io/approve-recovery";
 
+    /// <summary>RaftCluster annotation: an <see cref="InPlaceRequest"/> from a user. The operator removes it afterwards.</summary>
+    public const string RestoreInPlace = "raft.io/restore-in-place";
+
+    /// <summary>RaftCluster annotation: set by a user to approve <c>status.restoreInPlace.proposal</c>.</summary>
+    public const string ApproveRestore = "raft.io/approve-restore";
+
     /// <summary>RaftCluster annotation: set by a user to approve a move in place. The operator removes it afterwards.</summary>
     public const string ApproveMove = "raft.io/approve-move";
 

@@ -32,7 +32,13 @@ internal sealed record MemberSlot
     public string? Warning { get; init; }
 
     /// <summary>Why the pod does not run, with the remedy, or null if Kubernetes reports no problem.</summary>
-    public string? Trouble => Warning ?? (IsProvisioning ? null : Pod?.Explanation ?? Pod?.Problem);
+    public string? Trouble => this switch
+    {
+        { Warning: { } warning } => warning,
+        { IsProvisioning: true } => null,
+        { Pod.IsKeptOffByCordon: true, Volume.IsLocal: true } => PodTrouble.CordonedNode,
+        _ => Pod?.Explanation ?? Pod?.Problem,
+    };
 
     /// <summary>Whether a new pod waits for its volume. It is normal for Kubernetes to report such a pod as unschedulable.</summary>
     public bool IsProvisioning { get; init; }

@@ -11,9 +11,10 @@ namespace Raft.Operator.Planning;
 /// </summary>
 internal sealed record PlanBasis(
     long? Generation, string? Approval, string? ClusterId, bool? Bootstrapped, bool? Mirroring, RecoveryStatus? Recovery,
-    string? Promotion)
+    string? Promotion, InPlaceStatus? InPlace, string? InPlaceRequest, string? InPlaceApproval)
 {
     public static PlanBasis Of(RaftCluster cluster) => new(
         cluster.Metadata.Generation, cluster.GetAnnotation(Labels.ApproveRecovery), cluster.Status?.ClusterId, cluster.Status?.Bootstrapped,
-        cluster.Status?.Mirroring, cluster.Status?.Recovery, cluster.GetAnnotation(Labels.Promote));
+        cluster.Status?.Mirroring, cluster.Status?.Recovery, cluster.GetAnnotation(Labels.Promote), cluster.Status?.RestoreInPlace,
+        cluster.GetAnnotation(Labels.RestoreInPlace), cluster.GetAnnotation(Labels.ApproveRestore));
 }

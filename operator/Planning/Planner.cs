@@ -3,6 +3,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.InPlace;
 using Raft.Operator.Planning.Lineage;
 using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Recovery;
@@ -54,7 +55,7 @@ internal static class Planner
             new("hibernation", HibernationRule.Rest),
             new("existing data", StartObstacleRule.BeforePods),
             new("volume expansion", VolumeExpansionRule.ExpandClaim),
-            new("claim template", ClaimRule.ReplaceTemplate, Needs: Dependencies.CanReplacePods),
+            new("claim template", ClaimRule.ReplaceTemplate, Needs: Dependencies.CanReplaceClaimTemplate),
             new("stateful set", StatefulSetRule.Decide),
         ]),
         new("fencing", Barrier: Dependencies.BlocksRecovery,
@@ -76,11 +77,12 @@ internal static class Planner
             new("standby", StandbyRule.RunAgent),
             new("restore", RestoreRule.Decide),
         ]),
-        new("formation", Barrier: static view => !view.Bootstrapped || Dependencies.IsRecovering(view),
+        new("formation", Barrier: static view => !view.Bootstrapped || Dependencies.IsRecovering(view) || view.IsRestoringInPlace,
         [
             new("bootstrap", BootstrapRule.Decide),
             new("authorization", AuthorizationRule.Decide),
             new("quorum recovery", QuorumRecoveryRule.Decide, Phases.Healing),
+            new("restore in place", InPlaceRule.Decide),
         ]),
         new("members", Barrier: static view => Dependencies.Blocks(view, Work.Upkeep),
         [
@@ -122,6 +124,7 @@ internal static class Planner
             new("scale out", ScaleOutRule.Wait, Phases.Scaling),
             new("volume move", VolumeMoveRule.Wait, Phases.Moving),
             new("certificates", SecretSwitchRule.Wait),
+            new("restore in place", InPlaceRule.Wait),
         ]),
     ];
 

@@ -36,6 +36,9 @@ internal enum Operations
     Withdrawal = 1 << 9,
 
     MoveInPlace = 1 << 10,
+
+    /// <summary>The cluster is being restored in place, onto the pods and volumes that have been tried.</summary>
+    RestoreInPlace = 1 << 11,
 }
 
 /// <summary>The changes that wait for some operations.</summary>
@@ -58,6 +61,12 @@ internal enum DueChange
 
     /// <summary>A member leaves before its successor has joined.</summary>
     MoveInPlace,
+
+    /// <summary>New PVCs get the class and the size of the spec.</summary>
+    ClaimTemplate,
+
+    /// <summary>An approved restore in place pauses the writes.</summary>
+    RestoreInPlace,
 }
 
 /// <summary>Says which change yields to which operations. The order of the steps themselves is in <see cref="Planner.Stages"/>.</summary>
@@ -80,16 +89,20 @@ internal static class Precedence
 
     private static Operations YieldsTo(DueChange change) => change switch
     {
-        DueChange.Template => Holds | Operations.Sleep | Guards,
-        DueChange.Settings => Holds | Operations.Sleep,
+        DueChange.Template => Holds | Operations.Sleep | Guards | Operations.RestoreInPlace,
+        DueChange.Settings => Holds | Operations.Sleep | Operations.RestoreInPlace,
 
         // No second pod may be about to start, or it would get the unverified image too.
-        DueChange.Canary => Holds | Operations.Waking | Operations.Resizing | Operations.MoveInPlace,
+        DueChange.Canary => Holds | Operations.Waking | Operations.Resizing | Operations.MoveInPlace | Operations.RestoreInPlace,
         DueChange.Restart => Holds,
 
         // The update could not proceed anyway. A member whose PVC is marked for deletion cannot restart.
         DueChange.Preemption => Holds | Operations.UpgradeBackup | Operations.StoppedUpgrade | Operations.Evacuation,
         DueChange.MoveInPlace => Operations.Withdrawal,
+        DueChange.ClaimTemplate => Operations.RestoreInPlace,
+
+        // All pods start at once, so none may be a canary. An upgrade that has stopped leaves the former template in place.
+        DueChange.RestoreInPlace => Operations.Verification,
         _ => throw new ArgumentOutOfRangeException(nameof(change)),
     };
 
@@ -106,6 +119,7 @@ internal static class Precedence
         Operations.Resizing => "members are being added or removed",
         Operations.Withdrawal => "additional pods have been withdrawn",
         Operations.MoveInPlace => "the members are moving in place",
+        Operations.RestoreInPlace => "the cluster is being restored in place",
         _ => throw new ArgumentOutOfRangeException(nameof(operation)),
     };
 }

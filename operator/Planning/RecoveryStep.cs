@@ -17,6 +17,9 @@ internal abstract record RecoveryStep(string Reason) : Step(Reason)
     /// <param name="Identity">IDs that replace the recorded ones in the same update. The replaced cluster ID becomes a former ID.</param>
     public sealed record RecordRecovery(string Reason, RecoveryStatus Next, FreshIdentity? Identity = null) : RecoveryStep(Reason)
     {
+        /// <summary>The state of the restore in place that begins this recovery, for the same update.</summary>
+        public InPlaceStatus? InPlace { get; init; }
+
         public override string EventReason => Next.State switch
         {
             RecoveryStates.None => "RecoveryWithdrawn",

@@ -10,6 +10,9 @@ namespace Raft.Operator.Planning;
 /// <param name="BumpRevision">Null if the revision jumps.</param>
 internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long? BumpRevision)
 {
+    /// <inheritdoc cref="RestoreTask.Access"/>
+    public string? Access { get; private init; }
+
     /// <summary>
     /// Whether the first member must be restored. This remains true if <c>spec.bootstrap</c> is removed after the restore has begun, for
     /// example by a Helm upgrade without the earlier values.
@@ -26,11 +29,7 @@ internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long? B
     public static RestoreSource? Find(RaftCluster cluster, RaftBackup? named)
     {
         if (cluster.Status?.Recovery?.Backup is { } approved)
-        {
-            return BackupLocation.TryParse(approved.Path) is { } path
-                ? new(approved.Store, new RestoreOrigin.NamedBackup(path, new RecoveryPoint(LogIndex: approved.TargetIndex)), null)
-                : null;
-        }
+            return Of(approved);
 
         return cluster.Spec.Bootstrap switch
         {
@@ -41,16 +40,25 @@ internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long? B
                     RecoveryPoint.Latest, spec.ClusterNamespace ?? cluster.Metadata.NamespaceProperty,
                     spec.ClusterName ?? cluster.Metadata.Name, spec.ClusterId, IsOptional: true),
                 spec.BumpRevision),
-            { Backup: { StoreRef: { } store } spec } => new(
-                store.Name,
-                new RestoreOrigin.NewestBackup(
-                    Target(spec) ?? RecoveryPoint.Latest, spec.ClusterNamespace, spec.ClusterName, spec.ClusterId),
-                spec.BumpRevision),
-            { Backup: { } spec } when named?.Status is { Phase: BackupPhases.Completed, Store: { } store } status
-                && BackupLocation.TryParse(status.Path) is { } location =>
-                new(store, new RestoreOrigin.NamedBackup(location, Target(spec)), spec.BumpRevision),
+            { Backup: { } spec } => Of(spec, named),
             _ => null,
         };
+    }
+
+    /// <summary>Returns null if the RaftBackup is missing or incomplete.</summary>
+    public static RestoreSource? Of(BackupBootstrapSpec spec, RaftBackup? named)
+    {
+        if (spec.StoreRef is { } store)
+        {
+            var target = Target(spec) ?? RecoveryPoint.Latest;
+            var newest = new RestoreOrigin.NewestBackup(target, spec.ClusterNamespace, spec.ClusterName, spec.ClusterId);
+            return new(store.Name, newest, spec.BumpRevision);
+        }
+
+        return named?.Status is { Phase: BackupPhases.Completed, Store: { } holder } status
+            && BackupLocation.TryParse(status.Path) is { } location
+                ? new(holder, new RestoreOrigin.NamedBackup(location, Target(spec)), spec.BumpRevision)
+                : null;
     }
 
     /// <summary>Returns how many times the cluster ID has changed since a backup, or -1 if the backup belongs to another cluster.</summary>
@@ -58,6 +66,15 @@ internal sealed record RestoreSource(string Store, RestoreOrigin Origin, long? B
     {
         List<string?> newestFirst = [status.ClusterId, .. (status.FormerClusterIds ?? []).Reverse()];
         return newestFirst.IndexOf(BackupLocation.TryParse(backup.Path)?.Cluster.GetIdOfMembers());
+    }
+
+    private static RestoreSource? Of(RecoveryBackup approved)
+    {
+        // The entry of a standby can hold several revisions, so an index is not always exact enough.
+        var target = approved.TargetRevision is { } revision ? new(Revision: revision) : new RecoveryPoint(LogIndex: approved.TargetIndex);
+        return BackupLocation.TryParse(approved.Path) is { } path
+            ? new(approved.Store, new RestoreOrigin.NamedBackup(path, target), BumpRevision: null) { Access = approved.Access }
+            : null;
     }
 
     private static RecoveryPoint? Target(BackupBootstrapSpec spec) => spec.Target is { } target

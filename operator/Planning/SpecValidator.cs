@@ -99,6 +99,19 @@ internal static partial class SpecValidator
             yield return "spec.tls.enabled cannot change in an existing cluster";
     }
 
+    /// <param name="field">The place of the value, for the messages.</param>
+    public static IEnumerable<string> ValidateBackup(BackupBootstrapSpec backup, string field)
+    {
+        if (CountSet(backup.Name, backup.StoreRef) != 1)
+            yield return $"{field} must contain exactly one of name and storeRef";
+        if (backup.StoreRef is null && CountSet(backup.ClusterName, backup.ClusterNamespace, backup.ClusterId) > 0)
+            yield return $"clusterName, clusterNamespace and clusterId in {field} require storeRef";
+        if (backup is { Optional: true } and ({ StoreRef: null } or { Target.Latest: false }))
+            yield return $"{field}.optional requires storeRef, and restores the latest state; remove name and target";
+        if (backup.Target is { } target && CountSet(target.Time, target.Revision, target.LogIndex) != (target.Latest ? 0 : 1))
+            yield return $"{field}.target must contain exactly one of latest, time, revision and logIndex";
+    }
+
     private static IEnumerable<string> ValidateBootstrap(BootstrapSpec bootstrap)
     {
         if (CountSet(bootstrap.Backup, bootstrap.Etcd, bootstrap.EtcdSnapshot, bootstrap.Follow) != 1)
@@ -110,16 +123,8 @@ internal static partial class SpecValidator
                 yield return $"{field} is invalid: expected http://host:port or https://host:port, got '{endpoint}'";
         }
 
-        if (bootstrap.Backup is not { } backup)
-            yield break;
-        if (CountSet(backup.Name, backup.StoreRef) != 1)
-            yield return "spec.bootstrap.backup must contain exactly one of name and storeRef";
-        if (backup.StoreRef is null && CountSet(backup.ClusterName, backup.ClusterNamespace, backup.ClusterId) > 0)
-            yield return "clusterName, clusterNamespace and clusterId in spec.bootstrap.backup require storeRef";
-        if (backup is { Optional: true } and ({ StoreRef: null } or { Target.Latest: false }))
-            yield return "spec.bootstrap.backup.optional requires storeRef, and restores the latest state; remove name and target";
-        if (backup.Target is { } target && CountSet(target.Time, target.Revision, target.LogIndex) != (target.Latest ? 0 : 1))
-            yield return "spec.bootstrap.backup.target must contain exactly one of latest, time, revision and logIndex";
+        foreach (var problem in bootstrap.Backup is { } backup ? ValidateBackup(backup, "spec.bootstrap.backup") : [])
+            yield return problem;
     }
 
     private static int CountSet(params object?[] fields) => fields.Count(field => field is not null);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.AgentApi;
+using Raft.Operator.Api;
+
 namespace Raft.Operator.Planning;
 
 /// <summary>The commands that the status offers to a person.</summary>
@@ -21,6 +24,13 @@ internal static class UserCommands
 
     public static string Approve(ClusterNames names, string annotation, string value) =>
         $"kubectl annotate -n {names.Namespace} raftcluster {names.Cluster} --overwrite {Lasting} {annotation}={value}";
+
+    public static string Withdraw(ClusterNames names, string annotation) =>
+        $"kubectl annotate -n {names.Namespace} raftcluster {names.Cluster} {annotation}-";
+
+    public static string RestoreInPlace(ClusterNames names, RecoveryBackup state) =>
+        $"kubectl raft restore -n {names.Namespace} {names.Cluster} --in-place --store {state.Store} "
+        + $"--cluster-id {BackupLocation.TryParse(state.Path)?.Cluster.ClusterId} --log-index {state.TargetIndex}";
 
     public static string Park(ClusterNames names) => Patch(names, "\"hibernated\":true");
 

@@ -108,6 +108,13 @@ spec:
         summary: Cluster {{ $cluster }} lacks the data of an earlier cluster with its name.
         description: A store has backups of the earlier cluster. This one has started empty, or waits for your decision.
         runbook_url: {{ $runbooks }}/RaftEarlierBackups.md
+    - alert: RaftDataRestored
+      expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="DataRestored", status="True"}) == 1
+      labels: {severity: warning}
+      annotations:
+        summary: Cluster {{ $cluster }} has restored itself from a backup.
+        description: Its volumes were gone. Writes that had not reached the store are lost; the status has the time of the restored state.
+        runbook_url: {{ $runbooks }}/RaftDataRestored.md
     - alert: RaftBackupNameShared
       expr: max by (namespace, cluster) (raft_cluster_condition{ {{- $of }}, type="BackupNameShared", status="True"}) == 1
       for: 1m

@@ -32,6 +32,7 @@ internal sealed class StepExecutor(
     RecoveryExecutor recovery,
     UpgradeExecutor upgrades,
     StandbyExecutor standby,
+    InPlaceExecutor inPlace,
     BootstrapExecutor bootstrap) : IStepExecutor
 {
     public async Task<string?> ExecuteAsync(RaftCluster cluster, Step step, CancellationToken cancellationToken)
@@ -107,6 +108,7 @@ internal sealed class StepExecutor(
             UpgradeStep upgrade => upgrades.ExecuteAsync(cluster, upgrade, cancellationToken),
             BootstrapStep load => bootstrap.ExecuteAsync(cluster, load, cancellationToken),
             StandbyStep follow => standby.ExecuteAsync(cluster, follow, cancellationToken),
+            InPlaceStep restore => inPlace.ExecuteAsync(cluster, restore, cancellationToken),
             Step.Wait or Step.Nothing => Task.CompletedTask,
             _ => throw new ArgumentException($"unknown step {step.GetType().Name}", nameof(step)),
         };

@@ -14,6 +14,7 @@ using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Planning;
 using Raft.Operator.Planning.Certificates;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Recovery;
 
 namespace Raft.Operator.Effects.Observation;
 
@@ -88,9 +89,9 @@ internal sealed class ClusterObserver(
 
         // Read the pods before the PVCs. Otherwise, a new pod's PVC could be missing from the result and appear to have been deleted.
         var pods = await PodReader.ReadAsync(names, objects, cancellationToken).ConfigureAwait(false);
-        var observingMembers = memberObserver.ObserveAsync(cluster, pods, cancellationToken);
         var readingStatefulSet = GetAsync<V1StatefulSet>(names, names.StatefulSet, objects, previous, cancellationToken);
         var readingVolumes = ReadVolumesAsync(cluster, names, objects, cancellationToken);
+        var observingMembers = ObserveMembersAsync(cluster, pods, readingVolumes, cancellationToken);
         var readingObjects = ReadObjectsAsync(names, objects, previous, cancellationToken);
         var readingSecrets = ReadSecretsAsync(cluster, previous, cancellationToken);
         await Task.WhenAll(observingMembers, readingStatefulSet, readingVolumes, readingObjects, readingSecrets).ConfigureAwait(false);
@@ -122,6 +123,20 @@ internal sealed class ClusterObserver(
             Comparison = hashes.Read(cluster, pods),
             ForeignClaims = await ForeignClaimReader.ReadAsync(cluster, observation, objects, cancellationToken).ConfigureAwait(false),
         };
+    }
+
+    /// <summary>Leaves out the pods that a recovery is fencing. They count as unreachable.</summary>
+    private async Task<(MemberList, ImmutableDictionary<string, MemberProbe>)> ObserveMembersAsync(
+        RaftCluster cluster, ImmutableArray<PodView> pods, Task<ImmutableArray<VolumeView>> readingVolumes,
+        CancellationToken cancellationToken)
+    {
+        if (cluster.Status?.Recovery.LacksQuorum() == true)
+        {
+            var volumes = (await readingVolumes.ConfigureAwait(false)).ToDictionary(volume => volume.Ordinal);
+            pods = pods.RemoveAll(pod => FencingRule.IsDoomed(cluster.Status, pod, volumes.GetValueOrDefault(pod.Ordinal)));
+        }
+
+        return await memberObserver.ObserveAsync(cluster, pods, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<ImmutableArray<VolumeView>> ReadVolumesAsync(

@@ -45,9 +45,17 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
             return (new MemberList.Unknown(rejection.Message), ImmutableDictionary<string, MemberProbe>.Empty);
         }
 
+        // During a recovery, each request to a dead member runs into its timeout. Without a leader, no member list is worth that.
+        if (cluster.Status?.Recovery.LacksQuorum() == true)
+        {
+            var early = await ProbeAllAsync(cluster, pods, credentials, cancellationToken).ConfigureAwait(false);
+            var byName = early.ToImmutableDictionary(each => each.Name, each => each.Probe);
+            if (!byName.Values.Any(probe => probe is MemberProbe.Initialized { Status.Leader: not null }))
+                return (new MemberList.Unknown("no member has a leader"), byName);
+        }
+
         var members = await ReadMemberListAsync(cluster, pods, credentials, cancellationToken).ConfigureAwait(false);
-        var probes = await Task.WhenAll(pods.Select(async pod =>
-            (pod.Name, Probe: await ProbeAsync(cluster, pod, credentials, cancellationToken).ConfigureAwait(false)))).ConfigureAwait(false);
+        var probes = await ProbeAllAsync(cluster, pods, credentials, cancellationToken).ConfigureAwait(false);
         var learner = probes.FirstOrDefault(probe => IsLearner(probe.Probe, members)).Name;
         if ((learner ?? probes.FirstOrDefault(probe => IsLeader(probe.Probe)).Name) is { } watched)
         {
@@ -134,6 +142,11 @@ internal sealed class MemberObserver(MemberClients clients, LeaderWatches leader
             return new MemberList.Unknown($"{pod.Name}: {CallFailure.Describe(error)}");
         }
     }
+
+    private Task<(string Name, MemberProbe Probe)[]> ProbeAllAsync(
+        RaftCluster cluster, IEnumerable<PodView> pods, CredentialSecrets credentials, CancellationToken cancellationToken) =>
+        Task.WhenAll(pods.Select(async pod =>
+            (pod.Name, await ProbeAsync(cluster, pod, credentials, cancellationToken).ConfigureAwait(false))));
 
     private async Task<MemberProbe> ProbeAsync(
         RaftCluster cluster, PodView pod, CredentialSecrets credentials, CancellationToken cancellationToken)

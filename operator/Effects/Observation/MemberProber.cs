@@ -38,7 +38,10 @@ internal static class MemberProber
             QuotaUsedBytes = status.HasQuotaUsedBytes ? status.QuotaUsedBytes : null,
             QuotaCompactedAt = status.QuotaCompactionUnixMinutes is > 0 and var minutes ? DateTime.UnixEpoch.AddMinutes(minutes) : null,
             AreVolumesFull = status.AreVolumesFull,
-            Standby = status.Standby is { } standby ? Convert(standby) : null,
+            Pause = status.Standby?.State.Pause,
+            Standby = status.Standby is { State: not { Pause: not null, Phase: StandbyState.Types.Phase.None } } standby
+                ? Convert(standby)
+                : null,
             UnsentSnapshotBytes = status.UnsentSnapshotBytes.ToImmutableDictionary(each => new MemberId(each.Key), each => each.Value),
             Ailments = status.Ailments.ToImmutableDictionary(
                 ailment => new MemberId(ailment.MemberId), ailment => new AilmentReport(ailment.Name, ailment.Description)),
@@ -57,10 +60,10 @@ internal static class MemberProber
         var (state, report) = (standby.State, standby.State.Report ?? new());
         var status = new Api.FollowStatus
         {
-            Phase = state.IsFrozen ? Api.StandbyPhases.Frozen
+            Phase = state is { IsFrozen: true, Pause: null } ? Api.StandbyPhases.Frozen
                 : state is { Stall: not null, IsPromoting: false } ? Api.StandbyPhases.Stalled
                 : state.Phase.ToString(),
-            Revision = state.Serves ? state.PromotedRevision : standby.Header.Revision,
+            Revision = state.Serves || state.Pause is not null ? state.PromotedRevision : standby.Header.Revision,
             SourceRevision = report.SourceRevision,
             LagSeconds = state.IsStandby ? (long)Math.Ceiling(standby.LagMs / 1000.0) : 0,
             SourceResponds = state.HasSourceAt(standby.NowUnixMs),

@@ -20,6 +20,7 @@ internal sealed class RecoveryObserver(
     AgentStatusReader progress,
     MemberObserver members,
     VolumeLossReader losses,
+    InPlaceReader inPlace,
     TimeProvider time)
 {
     public async Task<ClusterObservation> CompleteAsync(
@@ -43,7 +44,8 @@ internal sealed class RecoveryObserver(
         var volumes = observation.Volumes;
         if (observation.Members is MemberList.Unknown && QuorumAssessment.IsDue(cluster, time.GetUtcNow()))
             volumes = [.. await Task.WhenAll(volumes.Select(volume => AddLossAsync(volume, cancellationToken))).ConfigureAwait(false)];
-        return observation with { Bootstrap = bootstrap, Volumes = volumes };
+        var restore = await inPlace.ReadAsync(cluster, cancellationToken).ConfigureAwait(false);
+        return observation with { Bootstrap = bootstrap, Volumes = volumes, InPlace = restore };
     }
 
     private async Task<VolumeView> AddLossAsync(VolumeView volume, CancellationToken cancellationToken) =>

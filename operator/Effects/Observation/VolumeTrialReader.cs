@@ -12,20 +12,24 @@ using Raft.Operator.Planning.Observation;
 
 namespace Raft.Operator.Effects.Observation;
 
-/// <summary>Reads the evidence that a move in place will get its volumes.</summary>
+/// <summary>Reads the evidence that a move or a restore in place will get its volumes.</summary>
 internal sealed class VolumeTrialReader(IKubernetesClient kubernetes, TimeProvider time)
 {
     public async Task<VolumeTrialView> ReadAsync(RaftCluster cluster, CancellationToken cancellationToken)
     {
-        if (!RecordedProgress.Of(cluster).HasMoveBegun || SpecValidator.Validate(cluster).Count > 0)
+        var isMoving = RecordedProgress.Of(cluster).HasMoveBegun;
+        if (!(isMoving || cluster.Status?.RestoreInPlace.IsOpen() == true) || SpecValidator.Validate(cluster).Count > 0)
             return new();
+
         var name = VolumeTrialBuilder.NameOf(cluster);
         if (await kubernetes.GetAsync<V1Pod>(name, cluster.Namespace(), cancellationToken).ConfigureAwait(false) is not { } pod
             || pod.DeletionTimestamp() is not null || !Ownership.Of(pod).IsOwnedBy(cluster))
         {
-            return cluster.GetAnnotation(Labels.ApproveMove) is { } approval
-                ? new(PodUid: null, approval, await HasAvailableVolumeAsync(cluster, cancellationToken).ConfigureAwait(false))
-                : new();
+            // A move replaces one volume at a time, and a restore all of them.
+            return isMoving
+                ? await ReadAvailableAsync(cluster, cluster.GetAnnotation(Labels.ApproveMove), 1, cancellationToken).ConfigureAwait(false)
+                : await ReadAvailableAsync(cluster, InPlaceRequest.TrialFor(cluster), cluster.Spec.Replicas, cancellationToken)
+                    .ConfigureAwait(false);
         }
 
         // The kubelet starts a container only after it has mounted the volume.
@@ -37,7 +41,19 @@ internal sealed class VolumeTrialReader(IKubernetesClient kubernetes, TimeProvid
     }
 
     /// <summary>A trial would use up a volume that was created by hand, because such a volume is not available again afterwards.</summary>
-    private async Task<bool> HasAvailableVolumeAsync(RaftCluster cluster, CancellationToken cancellationToken)
+    private async Task<VolumeTrialView> ReadAvailableAsync(
+        RaftCluster cluster, string? approval, int needed, CancellationToken cancellationToken)
+    {
+        if (string.IsNullOrEmpty(approval))
+            return new();
+
+        var available = await CountAvailableAsync(cluster, cancellationToken).ConfigureAwait(false);
+        var areTooFew = available > 0 && available < needed;
+        var problem = areTooFew ? $"only {available} of {needed} persistent volumes are available; create more" : null;
+        return new(PodUid: null, approval, available >= needed, problem);
+    }
+
+    private async Task<int> CountAvailableAsync(RaftCluster cluster, CancellationToken cancellationToken)
     {
         try
         {
@@ -47,15 +63,21 @@ internal sealed class VolumeTrialReader(IKubernetesClient kubernetes, TimeProvid
             var classes = volumes.Items
                 .Where(one => one is { Status.Phase: "Available", Spec: { ClaimRef: null, VolumeMode: not "Block" } spec }
                     && spec.AccessModes.Contains("ReadWriteOnce") && spec.Capacity["storage"].ToDecimal() >= wanted.Bytes)
-                .Select(one => one.Spec.StorageClassName ?? "").Distinct();
-            if (cluster.Spec.Storage.StorageClassName is not null)
-                return classes.Contains(wanted.Class);
-            var areDefault = classes.Select(name => StorageClassReader.IsDefaultAsync(kubernetes.ApiClient, name, cancellationToken));
-            return (await Task.WhenAll(areDefault).ConfigureAwait(false)).Contains(true);
+                .CountBy(one => one.Spec.StorageClassName ?? "");
+            foreach (var (name, count) in classes)
+            {
+                var isWanted = cluster.Spec.Storage.StorageClassName is null
+                    ? await StorageClassReader.IsDefaultAsync(kubernetes.ApiClient, name, cancellationToken).ConfigureAwait(false) == true
+                    : name == wanted.Class;
+                if (isWanted)
+                    return count;
+            }
+
+            return 0;
         }
         catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Forbidden)
         {
-            return false;
+            return 0;
         }
     }
 }

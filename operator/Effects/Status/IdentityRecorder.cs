@@ -85,8 +85,14 @@ internal sealed class IdentityRecorder(IKubernetesClient kubernetes)
         }
 
         status["recovery"] = ToJson(step.Next);
+        if (step.InPlace is { } restore)
+            status["restoreInPlace"] = ToJson(restore);
         return WriteAsync(live, status, cancellationToken);
     }
+
+    /// <param name="live">The result of <see cref="ReadUnchangedAsync"/>.</param>
+    public Task RecordInPlaceAsync(RaftCluster live, InPlaceStatus restore, CancellationToken cancellationToken) =>
+        WriteAsync(live, new JsonObject { ["restoreInPlace"] = ToJson(restore) }, cancellationToken);
 
     /// <param name="live">The result of <see cref="ReadUnchangedAsync"/>.</param>
     public Task RecordFencedVolumesAsync(RaftCluster live, IReadOnlyList<FencedVolume> volumes, CancellationToken cancellationToken) =>

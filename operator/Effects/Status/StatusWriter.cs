@@ -20,7 +20,13 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
     private const string FieldManager = "raft-operator-status";
 
     private static readonly string[] RecordedFields =
-        ["clusterId", "formerClusterIds", "firstMemberId", "bootstrapped", "mirroring", "recovery", "fencedVolumes", "access", "hasQuotas"];
+    [
+        "clusterId", "formerClusterIds", "firstMemberId", "bootstrapped", "mirroring", "recovery", "restoreInPlace", "fencedVolumes",
+        "access", "hasQuotas",
+    ];
+
+    private static readonly string[] InformationalFields =
+        ["replicas", "readyReplicas", "updatedReplicas", "faultTolerance", "currentVersion", "clusterVersion"];
 
     public async Task<bool> WriteAsync(RaftCluster cluster, RaftClusterStatus status, bool isTransient, CancellationToken cancellationToken)
     {
@@ -61,7 +67,7 @@ internal sealed class StatusWriter(IKubernetesClient kubernetes) : IStatusWriter
             member!.AsObject().Remove("appliedIndex"); // it changes with every write to the cluster
         if (!isTransient)
             return json;
-        foreach (var informational in (string[])["replicas", "readyReplicas", "updatedReplicas", "currentVersion", "clusterVersion"])
+        foreach (var informational in InformationalFields)
             json.Remove(informational);
         json["members"] = string.Join(',', (status.Members ?? []).Select(member => member.Id).OfType<string>());
         json["actions"] = string.Join(',', (status.Actions ?? []).Select(action => $"{action.Kind} {action.Member}"));

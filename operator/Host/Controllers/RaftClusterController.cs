@@ -135,12 +135,16 @@ internal sealed class RaftClusterController(
         ClusterObservation? observation = null;
         for (var steps = 0; steps < StepsMax; steps++)
         {
-            observation = await observer.ObserveAsync(entity, observation, cancellationToken);
+            // The next step of an approved recovery is destructive, so a look at the caches would only add the timeouts of dead members.
+            var isLive = entity.GetAnnotation(Labels.ApproveRecovery) is not null;
+            observation = isLive
+                ? await observer.ObserveLiveAsync(entity, cancellationToken)
+                : await observer.ObserveAsync(entity, observation, cancellationToken);
             if (observation is null)
                 return (null, CacheInterval);
             var plan = await PlanAsync(entity, observation, cancellationToken);
             // The caches can be stale, so confirm a destructive step against the live state.
-            if (plan.Step.IsDestructive)
+            if (plan.Step.IsDestructive && !isLive)
                 plan = await PlanAsync(entity, await observer.ObserveLiveAsync(entity, cancellationToken), cancellationToken);
             histories.Set(entity, plan.History);
             var isEntityUpdated = await ReportAsync(entity, observation, plan, cancellationToken);

@@ -62,7 +62,7 @@ internal static class AgentMounts
     {
         var size = workload.Capacity?.VolumeSize is { } text ? new ResourceQuantity(text) : null;
         // kubectl drain refuses pods with an emptyDir volume, and no other task writes files.
-        if (workload.Work is VerifyTask or RollbackTask or ImportTask)
+        if (workload.Work is VerifyTask or RollbackTask or ImportTask or RestorePreviewTask)
             yield return (new V1Volume { Name = "scratch", EmptyDir = new V1EmptyDirVolumeSource { SizeLimit = size } }, Scratch);
 
         foreach (var (index, name) in workload.Secrets.Union(workload.StoreSpecs.SelectMany(Secrets)).Index())

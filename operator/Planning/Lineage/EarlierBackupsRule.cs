@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using k8s.Models;
+using Raft.Client.Settings;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Agents;
 
@@ -43,18 +44,37 @@ internal static class EarlierBackupsRule
         return answer?.HasBackups switch
         {
             null => new(Obstacle.StoreUnchecked, $"checking that RaftBackupStore {name} has no earlier backups of this cluster", []),
-            true => DescribeBackups(view, name),
+            true => DescribeBackups(view, store!),
             false => null,
         };
     }
 
-    private static StartObstacle DescribeBackups(ClusterView view, string store)
+    private static StartObstacle DescribeBackups(ClusterView view, RaftBackupStore store)
     {
-        var restore = StartActions.Restore(view.Desired.Names, store);
+        var restore = StartActions.Restore(view.Desired.Names, store.Name());
         var empty = StartActions.StartEmpty(view, "To start empty instead");
-        var message = $"RaftBackupStore {store} has backups of an earlier cluster with this name, so no empty cluster forms. "
-            + $"{restore.Description}, run: {restore.Command}. {empty.Description}, run: {empty.Command}";
+        var message = $"RaftBackupStore {store.Name()} has backups of an earlier cluster with this name, so no empty cluster forms. "
+            + $"{DescribeLatest(view, store)}{restore.Description}, run: {restore.Command}. {empty.Description}, run: {empty.Command}";
         return new(Obstacle.EarlierBackups, message, [restore, empty]);
+    }
+
+    /// <summary>Returns a sentence, or an empty text if the store's status has no space for the cluster.</summary>
+    private static string DescribeLatest(ClusterView view, RaftBackupStore store)
+    {
+        var names = view.Desired.Names;
+        var own = (store.Status.Clusters ?? []).Where(stored => (stored.Namespace, stored.Name) == (names.Namespace, names.Cluster));
+        if (own.MaxBy(stored => (stored.Latest == true, stored.LastBackupAt)) is not { } latest)
+            return "";
+
+        var end = new[] { latest.LastBackupAt, latest.Recoverable?.To }.Max();
+        var age = (view.Now.UtcDateTime - end) switch
+        {
+            { TotalDays: >= 2 } days => $"{days.Days} days",
+            { TotalHours: >= 2 } hours => $"{(int)hours.TotalHours} hours",
+            var minutes => $"{Math.Max(0, (int)minutes.GetValueOrDefault().TotalMinutes)} min",
+        };
+        var size = latest.StoredBytes is { } bytes ? $", and take {ByteSize.Format(bytes)}" : "";
+        return $"They end at {end:u} ({age} ago){size}. ";
     }
 
     private static StartObstacle DescribeProblem(ClusterView view, string store, string problem)

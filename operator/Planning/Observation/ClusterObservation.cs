@@ -64,6 +64,8 @@ internal sealed record ClusterObservation
     /// <summary>The latest comparison of a canary's data, or null if this operator has started none.</summary>
     public CanaryComparison? Comparison { get; init; }
 
+    public InPlaceView InPlace { get; init; } = new();
+
     public VolumeTrialView VolumeTrial { get; init; } = new();
 
     public KubernetesFeatures Features { get; init; } = new();

@@ -91,6 +91,9 @@ internal sealed record MemberReport(
     /// <summary>From a leader, the bytes that remain of each snapshot transfer, by receiver.</summary>
     public ImmutableDictionary<MemberId, long> UnsentSnapshotBytes { get; init; } = ImmutableDictionary<MemberId, long>.Empty;
 
+    /// <summary>The number of the pause for a restore in place, or null if there is none. A pause does not count as a freeze.</summary>
+    public uint? Pause { get; init; }
+
     /// <summary>Null unless the cluster is or was a standby, or is frozen.</summary>
     public StandbyView? Standby { get; init; }
 

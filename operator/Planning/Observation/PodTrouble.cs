@@ -19,6 +19,8 @@ internal static class PodTrouble
 
     public const string FullVolume = "the volume is full; increase spec.storage.size";
 
+    public const string CordonedNode = "it waits for its cordoned node, which has its volume; uncordon that node, or replace the member";
+
     private const int DetailLengthMax = 400;
 
     /// <summary>The kubelet keeps this many bytes of the log's end, and cuts the first line if necessary.</summary>
@@ -41,7 +43,7 @@ internal static class PodTrouble
         }
 
         var waiting = container?.State?.Waiting;
-        var unscheduled = pod.Status?.Conditions?.FirstOrDefault(condition => condition is { Type: "PodScheduled", Status: "False" });
+        var unscheduled = FindSchedulingFailure(pod);
         return (problem, FindCrash(container)) switch
         {
             _ when IsPullError(problem) =>
@@ -62,6 +64,11 @@ internal static class PodTrouble
             _ => $"{problem} ({Shorten(waiting?.Message ?? pod.Status?.Message)})",
         };
     }
+
+    /// <summary>Whether the scheduler has refused a cordoned node, and no other one for its resources.</summary>
+    public static bool IsKeptOffByCordon(V1Pod pod) => FindSchedulingFailure(pod)?.Message is { } message
+        && message.Contains("were unschedulable", StringComparison.Ordinal)
+        && !message.Contains("Insufficient", StringComparison.Ordinal);
 
     /// <summary>Whether the server's image cannot be pulled, or crashes for another cause than its memory or its volume.</summary>
     public static bool HasFailingImage(V1ContainerStatus? server) => IsPullError(server?.State?.Waiting?.Reason)
@@ -91,6 +98,9 @@ internal static class PodTrouble
 
     public static bool IsPullError(string? reason) =>
         reason is "ErrImagePull" or "ImagePullBackOff" or "ErrImageNeverPull" or "InvalidImageName";
+
+    private static V1PodCondition? FindSchedulingFailure(V1Pod pod) =>
+        pod.Status?.Conditions?.FirstOrDefault(condition => condition is { Type: "PodScheduled", Status: "False" });
 
     private static bool HasFullVolume(V1ContainerStateTerminated exit) =>
         LastError(exit.Message)?.Contains("No space left", StringComparison.Ordinal) == true;

@@ -53,6 +53,9 @@ internal sealed record PodView
     /// <summary>The cause and the remedy of a problem; see <see cref="PodTrouble"/>.</summary>
     public string? Explanation { get; init; }
 
+    /// <inheritdoc cref="PodTrouble.IsKeptOffByCordon"/>
+    public bool IsKeptOffByCordon { get; init; }
+
     /// <summary>Whether the container was killed for its memory, and has not started successfully since then.</summary>
     public bool IsOutOfMemory { get; init; }
 
@@ -107,6 +110,7 @@ internal sealed record PodView
             DeletionTimestamp = Utc(pod.Metadata.DeletionTimestamp),
             Problem = ProblemOf(pod),
             Explanation = PodTrouble.Describe(pod, container, ProblemOf(pod)),
+            IsKeptOffByCordon = PodTrouble.IsKeptOffByCordon(pod),
             IsOutOfMemory = PodTrouble.FindCrash(container)?.Reason == PodTrouble.OutOfMemory,
             HasFailingImage = PodTrouble.HasFailingImage(container),
             ExitCode = (container?.State?.Terminated ?? container?.LastState?.Terminated)?.ExitCode,

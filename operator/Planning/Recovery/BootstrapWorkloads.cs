@@ -40,6 +40,7 @@ internal static class BootstrapWorkloads
         {
             StatusUrl = AgentBuilder.StatusUrl,
             RootUser = rootUser,
+            Access = source.Access,
             KeepsStandby = view.Bootstrapped && view.Status.Standby.RejectsWrites() ? true : null,
         };
         return new AgentWorkload(cluster, names.RestoreJob, task) { Cluster = cluster, Store = observed.Store, Secrets = secrets };

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Rules;
 
 namespace Raft.Operator.Planning.Recovery;
@@ -27,6 +29,13 @@ internal static class FencingRule
             && view.FencedClusterIds.Except(pod.FencedClusterIds?.Split(',') ?? []).Any()) is { } unfenced
             ? new Step.DeletePod($"{unfenced.Name} was created before the former cluster was fenced", unfenced.Name, unfenced.Uid)
             : null;
+
+    /// <summary>Whether the next step for a pod does not depend on its response, so that nobody needs to wait for it.</summary>
+    public static bool IsDoomed(RaftClusterStatus? status, PodView pod, VolumeView? volume) =>
+        status?.Recovery is { State: RecoveryStates.Fencing or RecoveryStates.Reforming } recovery
+        && pod.Name != recovery.Survivor?.Name
+        && volume?.ClusterId?.ToString() != status.ClusterId
+        && (pod.Terminating || volume is { Terminating: true } or { MemberId: not null });
 
     private static Step? Fence(ClusterView view, MemberSlot slot)
     {

@@ -48,6 +48,21 @@ internal static class QuorumRecoveryRule
             ? new RecoveryStep.ReleaseVolume($"restoring the reclaim policy {volume.ReclaimPolicy} of {volume.Name}", volume)
             : null;
 
+    /// <summary>Takes the first step that cannot be undone.</summary>
+    public static RecoveryStep.RecordRecovery BeginFencing(ClusterView view, RecoveryStatus recovery)
+    {
+        var identity = view.Observation.FreshIdentity;
+
+        // The start rule's records must outlast the PVCs. Otherwise, the cluster that this one has replaced could start meanwhile.
+        var fencing = recovery with
+        {
+            State = RecoveryStates.Fencing,
+            StartApprovedAt = Succession.FindApproval(view)?.UtcDateTime,
+            Source = RetainedVolumes.FindSource(view)?.ToString(),
+        };
+        return new($"changing the cluster ID from {view.ClusterId} to {identity.ClusterId}", fencing, identity);
+    }
+
     /// <summary>
     /// Removes an approval that does not match the open proposal, so that an approval can neither be given in advance nor used twice.
     /// </summary>
@@ -80,18 +95,7 @@ internal static class QuorumRecoveryRule
                 : null;
         }
 
-        var identity = view.Observation.FreshIdentity;
-
-        // The start rule's records must outlast the PVCs. Otherwise, the cluster that this one has replaced could start meanwhile.
-        var fencing = recovery with
-        {
-            State = RecoveryStates.Fencing,
-            StartApprovedAt = Succession.FindApproval(view)?.UtcDateTime,
-            Source = RetainedVolumes.FindSource(view)?.ToString(),
-        };
-        return isApproved
-            ? new($"changing the cluster ID from {view.ClusterId} to {identity.ClusterId}", fencing, identity)
-            : Publish(current);
+        return isApproved ? BeginFencing(view, recovery) : Publish(current);
     }
 
     private static Step ContinueFromSurvivor(ClusterView view, RecoveryStatus recovery, RecoverySurvivor survivor)

@@ -25,13 +25,19 @@ internal static class RestoreProposal
     {
         if (view.Status.Recovery?.Backup is not { } failed || !(failure.IsDamage || failure.Reason == AgentFailureReason.TargetUnreachable))
             return null;
+
+        // The state that a restore in place has saved loses no write.
+        if (view.IsReplacingInPlace && view.Status.RestoreInPlace is { Saved: { } saved })
+            return Propose(view, saved);
+
+        failed = failed with { TargetRevision = null };
         if (failure.ReachableIndex is { } reachable && reachable >= failed.LogIndex && reachable < (failed.TargetIndex ?? long.MaxValue))
             return Propose(view, failed with { TargetIndex = reachable });
 
         var next = failed.TargetIndex == failed.LogIndex
             ? FindBackups(view).FirstOrDefault(backup => Rank(view, backup).CompareTo(Rank(view, failed)) < 0)
             : failed;
-        return next is null ? null : Propose(view, next with { TargetIndex = next.LogIndex });
+        return next is null ? null : Propose(view, next with { TargetIndex = next.LogIndex, Access = failed.Access });
     }
 
     private static RecoveryStatus? Propose(ClusterView view, RecoveryBackup? backup)

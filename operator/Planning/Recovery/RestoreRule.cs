@@ -77,6 +77,18 @@ internal static class RestoreRule
         : job.StartProblem?.DemandsLimits == true ? new BootstrapStep.ReplaceRestoreJob(job.Uid, desired)
         : new BootstrapStep.DeleteRestoreJob(reason, job.Uid);
 
+    /// <summary>Says which state a restore has reached, and what became of the writes after it.</summary>
+    public static string DescribeResult(ClusterView view, DateTime? stateAt)
+    {
+        var recovery = view.Status.Recovery?.Backup is null ? null : view.Status.Recovery;
+        var inPlace = view.Status.RestoreInPlace is { } latest && recovery is not null && latest.Proposal == recovery.Proposal
+            ? latest
+            : null;
+        var state = (inPlace?.StateAt ?? stateAt) is { } time ? $"restored to {time:u}" : "restored";
+        var hasReplacedOriginal = recovery is not null || view.Desired.Cluster.Spec.Bootstrap?.Backup?.Optional == true;
+        return hasReplacedOriginal && inPlace?.Saved is null ? $"{state}; later writes are lost" : state;
+    }
+
     private static Step Supervise(ClusterView view, AgentJobView job)
     {
         if (job.Failure is not { } failure)
@@ -104,7 +116,8 @@ internal static class RestoreRule
             return new Step.Wait($"waiting for the result of Job {job.Name}", RequeueIntervals.Short);
         var warning = job.Result?.Restore?.Warning ?? job.Result?.Restore?.BumpWarning;
         var reason = job.Result?.StartedEmpty == true ? "the store has no backup to restore"
-            : $"{first.Name} has been {(job.Result?.Restore is null ? "initialized" : "restored")}";
+            : job.Result?.Restore is { } result ? $"{first.Name} has been {DescribeResult(view, result.StateAt?.UtcDateTime)}"
+            : $"{first.Name} has been initialized";
         return new BootstrapStep.CompleteRestore(warning is null ? reason : $"{reason}: {warning}", job.Uid, warning is not null);
     }
 

@@ -17,6 +17,8 @@ internal static class BootstrapReport
     /// </summary>
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan WarningDuration = TimeSpan.FromDays(1);
+
     public static BootstrapStatus? CreateStatus(ClusterView view)
     {
         var previous = view.Status.Bootstrap;
@@ -56,6 +58,17 @@ internal static class BootstrapReport
             : new(true, problem.Reason, problem.Message));
     }
 
+    /// <summary>Nobody has asked for an automatic restore, so somebody must learn of it. Returns null for any other.</summary>
+    public static Finding? WarnOfAutomaticRestore(ClusterView view) =>
+        view is { Desired.Cluster.Spec.Bootstrap.Backup.Optional: true, Status.Bootstrap: { Uri: not null } result }
+        && view.Status.Recovery?.Backup is null
+        && view.Now.UtcDateTime - result.StartedAt < WarningDuration
+            ? new(true, "RestoredAutomatically", Describe(view, result))
+            : null;
+
+    private static string Describe(ClusterView view, BootstrapStatus result) =>
+        $"the data from {result.Uri} was {RestoreRule.DescribeResult(view, result.StateAt)}";
+
     private static AgentProblem? FindProblem(ClusterView view) =>
         (StartRule.FindObstacle(view) is { Kind: Obstacle.ExistingData } data ? new AgentProblem(data.Reason, data.Message) : null)
         ?? AuthorizationRule.FindMissingRole(view)
@@ -76,11 +89,10 @@ internal static class BootstrapReport
             { Recovery: { Backup: not null, State: not (RecoveryStates.Rebuilding or RecoveryStates.Done) } } =>
                 new(false, "Pending", $"see the {ConditionTypes.RecoveryProposed} condition"),
             { Bootstrap: { Warning: { } warning } result } =>
-                new(false, "CompletedFromOlderBackup", $"{warning} {result.BumpWarning}".TrimEnd()),
-            { Bootstrap.BumpWarning: { } warning } => new(false, "CompletedWithSmallBump", warning),
-            { Bootstrap: { Uri: { } uri, StateAt: { } time } } =>
-                new(false, "Completed", $"the data was restored from {uri}, with the writes up to {time:u}"),
-            { Bootstrap.Uri: { } uri } => new(false, "Completed", $"the data was restored from {uri}"),
+                new(false, "CompletedFromOlderBackup", $"{Describe(view, result)}. {warning} {result.BumpWarning}".TrimEnd()),
+            { Bootstrap: { BumpWarning: { } warning } result } =>
+                new(false, "CompletedWithSmallBump", $"{Describe(view, result)}. {warning}"),
+            { Bootstrap: { Uri: not null } result } => new(false, "Completed", Describe(view, result)),
             { Bootstrap.StartedEmpty: true } => new(false, "StartedEmpty", "the store had no backup of this cluster"),
             { Bootstrap.StartedAt: not null, Recovery: null } when view.Desired.Cluster.Spec.Bootstrap?.Backup?.Optional == true =>
                 new(false, "Completed", "the result of the restore Job was lost, so the cluster may have started empty; check its keys"),

@@ -35,7 +35,7 @@ internal static class ConditionReport
     {
         var specProblems = PreconditionRule.FindProblems(view);
         var quorumProblem = FindQuorumProblem(view);
-        var rest = StartReport.ExplainBlock(view) ?? HibernationReport.ExplainOutage(view);
+        var rest = StartReport.ExplainBlock(view) ?? HibernationReport.ExplainOutage(view) ?? InPlaceReport.ExplainOutage(view);
         var quorumLost = rest ?? QuorumLost(view, quorumProblem);
         return
         [
@@ -44,6 +44,7 @@ internal static class ConditionReport
             (ConditionTypes.Degraded, rest ?? WithActions(view, Degraded(view, quorumProblem, quorumLost.Status == true))),
             (ConditionTypes.QuorumLost, quorumLost),
             .. Optional(ConditionTypes.RecoveryProposed, RecoveryReport.Create(view, quorumLost.Status == true)),
+            .. Optional(ConditionTypes.RestoringInPlace, InPlaceReport.Create(view)),
             .. BootstrapReport.CreateConditions(view, specProblems.Count == 0),
             .. Optional(ConditionTypes.Following, StandbyReport.CreateCondition(view)),
             (ConditionTypes.NoSpace, StoreSizeReport.NoSpace(view)),

@@ -23,7 +23,7 @@ internal static class EventReport
         ConditionTypes.UpgradeBlocked, ConditionTypes.QuorumAtRisk, ConditionTypes.StepFailing, ConditionTypes.NearQuota,
         ConditionTypes.EarlierBackups, ConditionTypes.VolumeAtRisk, ConditionTypes.OpenAccess, ConditionTypes.VolumeDeleting,
         ConditionTypes.FieldIgnored, ConditionTypes.RepairBlocked, ConditionTypes.SecondWriter, ConditionTypes.CertificateExpiring,
-        ConditionTypes.BackupNameShared,
+        ConditionTypes.BackupNameShared, ConditionTypes.DataRestored,
     ];
 
     // The events of steps and of other conditions already cover these conditions.
@@ -31,6 +31,7 @@ internal static class EventReport
     [
         ConditionTypes.Progressing, ConditionTypes.Restoring, ConditionTypes.RecoveryProposed, ConditionTypes.UpToDate,
         ConditionTypes.Ready, ConditionTypes.Reconciling, ConditionTypes.Stalled, ConditionTypes.MovingVolumes, ConditionTypes.Hibernated,
+        ConditionTypes.RestoringInPlace,
     ];
 
     /// <summary>Returns the events for the condition changes between two successive statuses.</summary>

@@ -19,6 +19,8 @@ internal static class PhaseReport
             return Phases.Paused;
         if (view.IsParked)
             return Phases.Hibernated;
+        if (view.Pause is not null || view.IsReplacingInPlace)
+            return Phases.Restoring;
         if (!view.Bootstrapped || conditions.Any(IsCreating))
             return Phases.Creating;
         if (view.IsWaking && !IsTrue(conditions, ConditionTypes.Degraded))
@@ -45,6 +47,13 @@ internal static class PhaseReport
         var isDegraded = IsTrue(conditions, ConditionTypes.Degraded) || IsTrue(conditions, ConditionTypes.NoSpace);
         return rule.Phase ?? (isDegraded ? Phases.Degraded : Settled(view.StandbyStatus));
     }
+
+    /// <summary>Names the decision that a cluster waits for, unless the phase already does.</summary>
+    public static string Summarize(string phase, IReadOnlyList<ClusterCondition> conditions) =>
+        phase is not (Phases.QuorumLost or Phases.Invalid or Phases.Paused or Phases.Deleting or StandbyPhases.Stalled)
+        && Finding.Read(conditions, ConditionTypes.Stalled) is { Status: true } stall
+            ? $"{ConditionTypes.Stalled}:{stall.Reason}"
+            : phase;
 
     private static string Settled(FollowStatus? standby) =>
         standby.IsPromoting() ? StandbyPhases.Following : standby.RejectsWrites() ? standby!.Phase! : Phases.Running;

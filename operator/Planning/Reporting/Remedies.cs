@@ -8,11 +8,12 @@ using static Raft.Operator.Api.ConditionTypes;
 namespace Raft.Operator.Planning.Reporting;
 
 /// <summary>A problem as <c>status</c> prints it.</summary>
+/// <param name="Remedy">Null if the message has the remedy.</param>
 /// <param name="Runbook">The name of a page in <c>docs/runbooks</c>, if the problem has one.</param>
-internal sealed record ProblemSummary(string Reason, string? Message, string Remedy, string? Runbook = null);
+internal sealed record ProblemSummary(string Reason, string? Message, string? Remedy, string? Runbook = null);
 
 /// <summary>A row of the table in <see cref="Remedies"/>. A null status or reason matches any.</summary>
-internal sealed record Remedy(string Type, bool? Status, string? Reason, string? Runbook, string Advice);
+internal sealed record Remedy(string Type, bool? Status, string? Reason, string? Runbook = null, string? Advice = null);
 
 /// <summary>
 /// The conditions that are problems, each with its runbook and its general advice. The actions that apply to the present state, with their
@@ -20,7 +21,6 @@ internal sealed record Remedy(string Type, bool? Status, string? Reason, string?
 /// </summary>
 internal static class Remedies
 {
-    private const string FollowMessage = "follow the message";
     private const string RestoreQuorum = "bring back a majority of the members; only if they are gone for good, use `kubectl raft recover`";
 
     /// <summary>The first row that matches a condition applies.</summary>
@@ -29,7 +29,7 @@ internal static class Remedies
         new(Available, false, "NoQuorum", "RaftQuorumLost", RestoreQuorum),
         new(Available, false, "ReadOnly", null, "free space, as the next problem describes"),
         new(Available, false, "Corrupt", "RaftDataCorrupt", "wait until the operator has replaced the corrupt member"),
-        new(Available, false, StartObstacle.Replaced, "RaftSecondWriter", FollowMessage),
+        new(Available, false, StartObstacle.Replaced, "RaftSecondWriter"),
         new(Available, false, null, null, "get a majority of the pods running; `kubectl describe pods` shows what they lack"),
 
         new(Degraded, true, "NoQuorum", "RaftQuorumLost", RestoreQuorum),
@@ -38,55 +38,57 @@ internal static class Remedies
         new(Degraded, true, "DataDamaged", "RaftDegraded",
             "the operator replaces the damaged member once enough others are healthy; do not restart it while it runs"),
         new(Degraded, true, ConditionReport.MemberUnhealthy, "RaftDegraded", "wait; if the member stays unhealthy, actions are listed"),
-        new(Degraded, true, null, "RaftDegraded", FollowMessage),
+        new(Degraded, true, null, "RaftDegraded"),
 
         new(QuorumLost, true, null, "RaftQuorumLost", "bring the members back; if they are gone for good, use `kubectl raft recover`"),
         new(RecoveryProposed, true, null, "RaftQuorumLost", "review and approve it with `kubectl raft recover`"),
-        new(RecoveryProposed, false, "NoBackup", "RaftQuorumLost", FollowMessage),
-        new(RecoveryProposed, false, StartObstacle.Replaced, "RaftSecondWriter", FollowMessage),
-        new(RepairBlocked, true, EmergencyReport.DataDiffers, "RaftDataCorrupt", FollowMessage),
-        new(RepairBlocked, true, null, "RaftRepairBlocked", FollowMessage),
+        new(RecoveryProposed, false, "NoBackup", "RaftQuorumLost"),
+        new(RecoveryProposed, false, StartObstacle.Replaced, "RaftSecondWriter"),
+        new(RepairBlocked, true, EmergencyReport.DataDiffers, "RaftDataCorrupt"),
+        new(RepairBlocked, true, null, "RaftRepairBlocked"),
 
-        new(BootstrapFailed, true, "OperatorNotAuthorized", null, FollowMessage),
-        new(BootstrapFailed, true, StartObstacle.ExistingData, null, FollowMessage),
+        new(BootstrapFailed, true, "OperatorNotAuthorized"),
+        new(BootstrapFailed, true, StartObstacle.ExistingData),
         new(BootstrapFailed, true, null, null, "correct spec.bootstrap or the store"),
 
-        new(SecondWriter, true, null, "RaftSecondWriter", FollowMessage),
-        new(SecondWriter, null, "SourceUnverified", "RaftSecondWriter", FollowMessage),
+        new(SecondWriter, true, null, "RaftSecondWriter"),
+        new(SecondWriter, null, "SourceUnverified", "RaftSecondWriter"),
         new(Following, false, StandbyPhases.Frozen, null, "keep it frozen, or fail back"),
-        new(Following, false, StandbyReport.Unwatched, null, FollowMessage),
-        new(Following, false, StandbyReport.PromotionBlocked, null, FollowMessage),
+        new(Following, false, StandbyReport.Unwatched),
+        new(Following, false, StandbyReport.PromotionBlocked),
         new(Following, false, null, null, "remove the cause; only if the source is gone for good, use `kubectl raft promote --force`"),
         new(CertificateExpiring, true, null, "RaftStandbyCertificateExpiring",
             "copy the source's current Secret to the one in spec.bootstrap.follow"),
 
         new(NoSpace, true, "VolumesFull", "RaftVolumesFull", "increase spec.storage.size, or delete keys and compact the history"),
         new(NoSpace, true, null, "RaftNoSpace", "compact the history, delete keys, or raise spec.serverOptions.quotaBackendBytes"),
-        new(NearQuota, true, null, null, FollowMessage),
+        new(NearQuota, true, null),
         new(VolumeAtRisk, true, null, null, "increase spec.storage.size; the operator then expands the volumes"),
-        new(VolumeDeleting, true, null, "RaftVolumeDeleting", FollowMessage),
+        new(VolumeDeleting, true, null, "RaftVolumeDeleting"),
         new(StorageResized, false, null, null, "check that the storage class can expand volumes, or move to another class"),
         new(MovingVolumes, null, VolumeReport.CannotStart, null,
             "provide a node and a volume for it; if you have changed spec.storage, reverting that ends the move"),
 
         new(Stalled, true, "NotCatchingUp", "RaftDegraded", "give the member a faster disk or link, or reduce the writes for a while"),
-        new(Stalled, true, "PodRejected", null, FollowMessage),
-        new(Stalled, true, "ClaimRejected", null, FollowMessage),
-        new(Stalled, true, "VolumesLost", null, FollowMessage),
-        new(Stalled, true, VolumeReport.TooSmall, null, FollowMessage),
-        new(Stalled, true, StartObstacle.EmptyVolumes, null, FollowMessage),
-        new(Stalled, true, StartObstacle.StoreUnreadable, null, FollowMessage),
+        new(Stalled, true, "PodRejected"),
+        new(Stalled, true, "ClaimRejected"),
+        new(Stalled, true, "VolumesLost"),
+        new(Stalled, true, VolumeReport.TooSmall),
+        new(Stalled, true, StartObstacle.EmptyVolumes),
+        new(Stalled, true, StartObstacle.StoreUnreadable),
 
-        new(OpenAccess, true, null, null, FollowMessage),
-        new(FieldIgnored, true, null, null, FollowMessage),
+        new(OpenAccess, true, null),
+        new(FieldIgnored, true, null),
         new(SpecValid, false, null, null, "correct the spec"),
         new(ObjectsOwned, false, null, null, $"delete the object, or annotate it with {Labels.AdoptBy}"),
-        new(UpgradeBlocked, true, null, null, "follow the message, or set the previous spec.version again"),
-        new(QuorumAtRisk, true, null, "RaftQuorumAtRisk", "add a node if none is free, and follow the message"),
+        new(UpgradeBlocked, true, null, null, "remove the cause, or set the previous spec.version again"),
+        new(QuorumAtRisk, true, null, "RaftQuorumAtRisk", "add a node first if none is free"),
         new(StepFailing, true, null, null, "remove the cause; the operator then repeats the step"),
         new(Hibernated, null, HibernationReport.Pending, null, "spec.hibernated has no effect until then"),
-        new(EarlierBackups, true, null, "RaftEarlierBackups", FollowMessage),
-        new(BackupNameShared, true, null, "RaftBackupNameShared", FollowMessage),
+        new(EarlierBackups, true, null, "RaftEarlierBackups"),
+        new(DataRestored, true, null, "RaftDataRestored", "check which writes the applications have lost, and why the volumes were gone"),
+        new(RestoringInPlace, true, InPlaceReport.AwaitingApproval),
+        new(BackupNameShared, true, null, "RaftBackupNameShared"),
         new(BackupConditionTypes.BackedUp, false, null, null, "find the cause with `kubectl raft backups`, then use `kubectl raft backup`"),
         new(BackupConditionTypes.Archiving, false, null, null, "find the cause with `kubectl describe raftbackupschedules`"),
     ];
@@ -104,10 +106,11 @@ internal static class Remedies
         foreach (var condition in conditions.OrderBy(one => one.Type is not (RepairBlocked or UpgradeBlocked)))
         {
             var isExpected = (status.Phase == Phases.Creating && condition.Reason is ConditionReport.Creating)
-                || condition.Reason is Phases.Hibernated or Phases.Waking or StandbyPhases.Promoted
+                || condition.Reason is Phases.Hibernated or Phases.Waking or StandbyPhases.Promoted or RestoringInPlace
                 || EventReport.IsExpected(condition, status.Phase);
             var isExplained = (isUpgradeBlocked && condition.Reason == ConditionReport.MemberUnhealthy)
-                || ((isRepairBlocked || isStartBlocked) && condition.Type is Available or Degraded or QuorumLost);
+                || ((isRepairBlocked || isStartBlocked) && condition.Type is Available or Degraded or QuorumLost)
+                || (isStartBlocked && condition.Type is BackupConditionTypes.BackedUp or BackupConditionTypes.Archiving);
             if (!isExpected && !isExplained && Table.FirstOrDefault(row => Matches(row, condition)) is { } remedy)
                 yield return new(condition.Reason ?? condition.Type, condition.Message, remedy.Advice, remedy.Runbook);
         }

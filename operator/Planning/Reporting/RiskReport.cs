@@ -25,6 +25,7 @@ internal static class RiskReport
             (ConditionTypes.OpenAccess, OpenAccess(view.Desired.Cluster.Spec)),
             (ConditionTypes.PeerPortExposed, PeerPort(view)),
             (ConditionTypes.EarlierBackups, EarlierBackupsReport.Create(view)),
+            (ConditionTypes.DataRestored, BootstrapReport.WarnOfAutomaticRestore(view)),
             (ConditionTypes.BackupNameShared, SharedNameReport.Create(view)),
             (ConditionTypes.FieldIgnored, IgnoredSource(view)),
         ];

@@ -22,9 +22,12 @@ internal static class StatusReport
         // Later steps follow the recorded progress, so it must not advance with a default in place of an unreadable value.
         var isReadable = view.Desired.Cluster.Unreadable is null;
         var upgrade = isReadable ? UpgradeRule.Advance(view) : view.Status.Upgrade;
+        var phase = PhaseReport.Create(view, rule, conditions);
         return new RaftClusterStatus
         {
-            Phase = PhaseReport.Create(view, rule, conditions),
+            Phase = phase,
+            Summary = PhaseReport.Summarize(phase, conditions),
+            FaultTolerance = view.HasQuorum ? view.Slots.Count(slot => slot.Votes) - Quorum.Size(view.VoterCount) : null,
             ObservedGeneration = view.Desired.Cluster.Metadata.Generation,
             ClusterId = view.Status.ClusterId,
             FormerClusterIds = view.Status.FormerClusterIds,
@@ -32,6 +35,7 @@ internal static class StatusReport
             Bootstrapped = view.Status.Bootstrapped,
             Mirroring = view.Status.Mirroring,
             Recovery = view.Status.Recovery,
+            RestoreInPlace = view.Status.RestoreInPlace,
             FencedVolumes = view.Status.FencedVolumes,
             Bootstrap = isReadable ? BootstrapReport.CreateStatus(view) : view.Status.Bootstrap,
             Standby = StandbyReport.CreateStatus(view),
@@ -104,11 +108,16 @@ internal static class StatusReport
                     // A recovery proposal names the node on which a lost member last ran.
                     Node = slot.Identity is null && previous.GetValueOrDefault(slot.Name) is { Id: not null, Node: { } node }
                         ? node
-                        : slot.Pod?.Node,
+                        : slot.Pod?.Node ?? FindNodeOfVolume(view, slot),
                     Failure = FailureHistory.Find(view, slot.Pod),
                 }),
         ];
     }
+
+    /// <summary>A pod with a local volume can only return to its former node.</summary>
+    private static string? FindNodeOfVolume(ClusterView view, MemberSlot slot) => slot.Volume is { IsLocal: true } volume
+        ? view.Status.Members?.FirstOrDefault(member => member.VolumeUid == volume.Uid)?.Node
+        : null;
 
     private static DateTime? LaggingSince(ClusterView view, MemberSlot slot)
     {

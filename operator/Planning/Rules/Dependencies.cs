@@ -33,6 +33,9 @@ internal static class Dependencies
     /// <summary>Whether a deleted pod would return with the current template, its ServiceAccount and its certificates.</summary>
     public static bool CanReplacePods(ClusterView view) => view.HasCurrentTemplate && !Blocks(view, Work.ReplacePods);
 
+    public static bool CanReplaceClaimTemplate(ClusterView view) =>
+        CanReplacePods(view) && Precedence.Allows(DueChange.ClaimTemplate, view.Ongoing);
+
     /// <summary>The membership changes one member at a time.</summary>
     public static bool HasNoLearner(ClusterView view) => !view.Members.Any(member => member.IsLearner);
 
@@ -66,7 +69,8 @@ internal static class Dependencies
 
         // The rules that depend on these steps check the result in the observation.
         Step.RecordClusterIdentity or Step.RecordBootstrapped or Step.InitializeMember or Step.AddLearner or Step.PromoteLearner
-            or Step.CreateObject or Step.UpdateObject or Step.RecreateStatefulSet or Step.DeleteVolumeClaim or RecoveryStep => Work.None,
+            or Step.CreateObject or Step.UpdateObject or Step.RecreateStatefulSet or Step.DeleteVolumeClaim or RecoveryStep
+            or InPlaceStep => Work.None,
 
         // No rule depends on these steps.
         Step.RetainAuthority or Step.DeleteDisruptionBudget or Step.DisarmCorruptAlarm or Step.DisarmNoSpaceAlarm or Step.ResizeVolume

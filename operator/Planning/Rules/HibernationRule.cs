@@ -30,7 +30,7 @@ internal static class HibernationRule
         view.Slots.FirstOrDefault(view.HasDoomedVolume) is { } slot ? $"{slot.Name} has left its PVC, which is marked for deletion"
         : view.Status.Mirroring == true ? "the migration from etcd has had its cutover"
         : InterruptsImport(view) && view.Observation.Bootstrap.Job?.OwnerUid == view.Desired.Uid ? "the import has stopped"
-        : Dependencies.IsRecovering(view) || AwaitsRestore(view) ? "the restore or the recovery has finished"
+        : Dependencies.IsRecovering(view) || view.IsRestoringInPlace || AwaitsRestore(view) ? "the restore or the recovery has finished"
         : view.OwnFollowAgent is not null || view.NeedsFollowAgent
             ? view.IsPromotionOpen ? "the promotion has ended" : "the agent has stopped"
         : null;

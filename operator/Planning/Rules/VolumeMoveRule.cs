@@ -46,7 +46,8 @@ internal static class VolumeMoveRule
         var (cluster, move, trial) = (view.Desired.Cluster, view.Move, view.Observation.VolumeTrial);
         var isNeeded = move is { State: MoveState.InPlace, Leaving: not [], IsAccepted: true, IsTemplateCurrent: true }
             && !move.HasNewVolume && view.VoterCount == view.Desired.Replicas;
-        if (trial.PodUid is { } uid && !(isNeeded && trial.Approval == VolumeMove.ApprovalFor(cluster)))
+        var isInUse = trial.Approval == InPlaceRequest.TrialFor(cluster) || (isNeeded && trial.Approval == VolumeMove.ApprovalFor(cluster));
+        if (trial.PodUid is { } uid && !isInUse)
             return new Step.EndVolumeTrial("deleting the pod that has tried a new volume", uid);
         if (isNeeded && view.IsComplete && trial is { PodUid: null, HasPassed: false })
         {

@@ -1296,17 +1296,26 @@ spec:
               properties:
                 phase:
                   type: string
-                  description: 'Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Degraded, QuorumLost, Hibernated, Waking, Paused, Invalid or Deleting. In place of Running, a standby has Following or Stalled, and its frozen source has Frozen.'
+                  description: 'Current activity: Creating, Running, Scaling, Updating, Moving, Healing, Restoring, Degraded, QuorumLost, Hibernated, Waking, Paused, Invalid or Deleting. In place of Running, a standby has Following or Stalled, and its frozen source has Frozen.'
+                summary:
+                  type: string
+                  description: The phase or, while the cluster needs a user, Stalled and the reason. kubectl get shows it.
+                faultTolerance:
+                  type: integer
+                  format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
+                  description: Number of further members that can fail without a loss of quorum. Unset without a quorum.
                 observedGeneration:
                   type: integer
                   format: int64
                   description: Generation of the resource that this status describes.
                 clusterId:
                   type: string
-                  description: ID of the Raft cluster, in hexadecimal. Only a recovery from quorum loss changes it.
+                  description: ID of the Raft cluster, in hexadecimal. Only a recovery or a restore in place changes it.
                 firstMemberId:
                   type: string
-                  description: ID of the first member, in hexadecimal. Only a recovery from quorum loss changes it.
+                  description: ID of the first member, in hexadecimal. Only a recovery or a restore in place changes it.
                 bootstrapped:
                   type: boolean
                   description: Whether the cluster has been bootstrapped. The operator never bootstraps a cluster twice.
@@ -1464,7 +1473,7 @@ spec:
                       properties:
                         name:
                           type: string
-                          description: Name of the RaftBackup.
+                          description: Name of the RaftBackup or, in a restore in place, the ID of the backup.
                         store:
                           type: string
                           description: Name of the RaftBackupStore.
@@ -1474,11 +1483,18 @@ spec:
                         logIndex:
                           type: integer
                           format: int64
-                          description: Index of the last log entry in the backup.
+                          description: Index of the last log entry in the backup or, in a restore in place, in the state.
                         targetIndex:
                           type: integer
                           format: int64
-                          description: Index at which the restore stops, because later data is unusable. If unset, it replays the entire archived log.
+                          description: Index at which the restore stops. If unset, it replays the entire archived log.
+                        targetRevision:
+                          type: integer
+                          format: int64
+                          description: Revision at which a restore in place stops instead.
+                        access:
+                          type: string
+                          description: Object with the users, roles and quotas that a restore in place carries into the restored state.
                       description: Backup from which the cluster is restored if no member has survived.
                     startApprovedAt:
                       type: string
@@ -1488,6 +1504,108 @@ spec:
                       type: string
                       description: Their annotation raft.io/source. It counts until a new PVC has it.
                   description: State of the latest recovery from quorum loss. Unset if the operator has never proposed one.
+                restoreInPlace:
+                  type: object
+                  properties:
+                    state:
+                      type: string
+                      description: Verifying, Proposed, Saving, Restoring, Completed, Canceling or Canceled.
+                    since:
+                      type: string
+                      format: date-time
+                      description: Time at which the state was entered.
+                    request:
+                      type: string
+                      description: Value of the annotation raft.io/restore-in-place that has requested this restore.
+                    proposal:
+                      type: string
+                      description: Value of the annotation raft.io/approve-restore that approves it.
+                    triedVolumes:
+                      type: string
+                      description: Storage class and size of which the replacement volumes can be had.
+                    target:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          description: Name of the RaftBackup or, in a restore in place, the ID of the backup.
+                        store:
+                          type: string
+                          description: Name of the RaftBackupStore.
+                        path:
+                          type: string
+                          description: Path of the backup in the store.
+                        logIndex:
+                          type: integer
+                          format: int64
+                          description: Index of the last log entry in the backup or, in a restore in place, in the state.
+                        targetIndex:
+                          type: integer
+                          format: int64
+                          description: Index at which the restore stops. If unset, it replays the entire archived log.
+                        targetRevision:
+                          type: integer
+                          format: int64
+                          description: Revision at which a restore in place stops instead.
+                        access:
+                          type: string
+                          description: Object with the users, roles and quotas that a restore in place carries into the restored state.
+                      description: The verified state that will be restored.
+                    stateAt:
+                      type: string
+                      format: date-time
+                      description: Time up to which that state has the writes.
+                    revision:
+                      type: integer
+                      format: int64
+                      description: Revision of that state.
+                    writes:
+                      type: integer
+                      format: int64
+                      description: Number of writes after that state, at the time of the preview.
+                    keys:
+                      type: integer
+                      format: int64
+                      description: Number of keys that differ from that state, at the time of the preview.
+                    saveProblem:
+                      type: string
+                      description: Why the current state cannot be saved. The proposal then gives it up.
+                    pause:
+                      type: integer
+                      format: int64
+                      description: Number that distinguishes this pause of the writes from earlier ones.
+                    saved:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          description: Name of the RaftBackup or, in a restore in place, the ID of the backup.
+                        store:
+                          type: string
+                          description: Name of the RaftBackupStore.
+                        path:
+                          type: string
+                          description: Path of the backup in the store.
+                        logIndex:
+                          type: integer
+                          format: int64
+                          description: Index of the last log entry in the backup or, in a restore in place, in the state.
+                        targetIndex:
+                          type: integer
+                          format: int64
+                          description: Index at which the restore stops. If unset, it replays the entire archived log.
+                        targetRevision:
+                          type: integer
+                          format: int64
+                          description: Revision at which a restore in place stops instead.
+                        access:
+                          type: string
+                          description: Object with the users, roles and quotas that a restore in place carries into the restored state.
+                      description: The state that the latest restore in place has replaced.
+                    cause:
+                      type: string
+                      description: Why the restore was canceled.
+                  description: State of the latest restore in place. Unset if none has been requested.
                 fencedVolumes:
                   type: array
                   items:
@@ -1875,8 +1993,8 @@ spec:
           description: Desired number of members.
         - name: Phase
           type: string
-          jsonPath: .status.phase
-          description: Current activity of the cluster.
+          jsonPath: .status.summary
+          description: Current activity, or why the cluster waits.
         - name: Leader
           type: string
           jsonPath: .status.leader
@@ -1889,6 +2007,14 @@ spec:
           type: string
           jsonPath: .status.conditions[?(@.type=="Available")].status
           description: Whether the cluster accepts writes.
+        - name: Tolerates
+          type: integer
+          jsonPath: .status.faultTolerance
+          description: Number of members that can fail.
+        - name: Verified
+          type: date
+          jsonPath: .status.backup.lastVerifiedAt
+          description: Age of the last verified backup.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp

@@ -13,9 +13,22 @@ internal static class ActiveRestores
     /// </summary>
     private static readonly TimeSpan DurationMax = TimeSpan.FromDays(1);
 
-    public static IEnumerable<string> FindStores(IEnumerable<RaftCluster> clusters, Func<string?, RaftBackup?> findBackup, DateTime now) =>
-        clusters.Where(cluster => IsRestoring(cluster, now))
-            .Select(cluster => RestoreSource.Find(cluster, findBackup(cluster.Spec.Bootstrap?.Backup?.Name))?.Store).OfType<string>();
+    public static IEnumerable<string> FindStores(IEnumerable<RaftCluster> clusters, Func<string?, RaftBackup?> findBackup, DateTime now)
+    {
+        foreach (var cluster in clusters)
+        {
+            if (IsRestoring(cluster, now) && RestoreSource.Find(cluster, findBackup(cluster.Spec.Bootstrap?.Backup?.Name)) is { } source)
+                yield return source.Store;
+            if (FindStoreOfTarget(cluster.Status?.RestoreInPlace, findBackup, now) is { } store)
+                yield return store;
+        }
+    }
+
+    /// <summary>The target of a restore in place must last from its verification until the members have been replaced.</summary>
+    private static string? FindStoreOfTarget(InPlaceStatus? restore, Func<string?, RaftBackup?> findBackup, DateTime now) =>
+        restore.IsOpen() && now - restore!.Since < DurationMax && InPlaceRequest.TryParse(restore.Request, out _) is { } request
+            ? RestoreSource.Of(request.Backup, findBackup(request.Backup.Name))?.Store
+            : null;
 
     private static bool IsRestoring(RaftCluster cluster, DateTime now) =>
         cluster is { Spec.Paused: false, Metadata.DeletionTimestamp: null, Status.Conditions: { } conditions }

@@ -72,6 +72,9 @@ internal sealed class ProbeRule() : JobRule<BackupStoreView, RaftBackupStoreStat
         return [.. latest.UnionBy(waiting, answer => answer.Uid)];
     }
 
+    private static RecoverableRangeStatus ToStatus(RestorablePeriod period) =>
+        new() { From = period.From.UtcDateTime, To = period.To.UtcDateTime };
+
     private static StoredClusterStatus ToStatus(StoredCluster stored) => new()
     {
         Namespace = stored.Cluster.Namespace,
@@ -84,6 +87,10 @@ internal sealed class ProbeRule() : JobRule<BackupStoreView, RaftBackupStoreStat
         Keys = stored.Keys,
         Revision = stored.Revision,
         Recoverable = stored is { From: { } from, To: { } to } ? new() { From = from.UtcDateTime, To = to.UtcDateTime } : null,
+        Ranges = stored.Outline is { Periods.Count: > 1 } outline ? [.. outline.Periods.Select(ToStatus)] : null,
+        Parent = stored.Outline?.Parent,
+        ForkAt = stored.Outline?.ForkAt?.UtcDateTime,
+        Latest = stored.Outline?.IsLatest == true ? true : null,
         Problem = stored.Problem?.ToString(),
     };
 }

@@ -46,6 +46,7 @@ public sealed partial class AlertTests
         new("RaftRepairBlocked", [Condition("RepairBlocked", true)], [Condition("RepairBlocked", false)]),
         new("RaftEarlierBackups", [Condition("EarlierBackups", true)], [Condition("EarlierBackups", false)]),
         new("RaftBackupNameShared", [Condition("BackupNameShared", true)], [Condition("BackupNameShared", false)]),
+        new("RaftDataRestored", [Condition("DataRestored", true)], [Condition("DataRestored", false)]),
         new("RaftSecondWriter", [Condition("SecondWriter", true)], [Condition("SecondWriter", false)]),
         new("RaftStandbyCertificateExpiring", [Condition("CertificateExpiring", true)], [Condition("CertificateExpiring", false)]),
         new("RaftVolumeDeleting", [Condition("VolumeDeleting", true)], [Condition("VolumeDeleting", false)]),

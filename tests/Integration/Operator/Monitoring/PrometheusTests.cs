@@ -130,7 +130,7 @@ public sealed partial class PrometheusTests(ApiServer server) : IAsyncLifetime
         where alert.Name != "RaftPrefixQuotaNearlyReached" // the operator cannot reach these members; see QuotaMetricsTests
         where alert.Name != "RaftPeerPortExposed" // only the user's own Secrets can give that condition; see SecretSwitchTests
         where alert.Name is not ("RaftRepairBlocked" or "RaftSecondWriter" or "RaftStandbyCertificateExpiring") // absent until needed
-        where alert.Name is not ("RaftEarlierBackups" or "RaftBackupNameShared") // likewise
+        where alert.Name is not ("RaftEarlierBackups" or "RaftBackupNameShared" or "RaftDataRestored") // likewise
         select ProblemLabel().Replace(selector.Value, "");
 
     /// <summary>Sends writes, reads and invalid requests until canceled.</summary>

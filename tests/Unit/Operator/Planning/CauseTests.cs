@@ -43,6 +43,26 @@ public sealed class CauseTests
         Assert.StartsWith("Unschedulable (Insufficient cpu); add a node", PodTrouble.Describe(pod, null, "Unschedulable"));
     }
 
+    [Theory]
+    [InlineData(true, "1 node(s) were unschedulable, 2 node(s) had volume node affinity conflict", "waits for its cordoned node")]
+    [InlineData(true, "1 node(s) were unschedulable, 1 Insufficient cpu", "add a node")]
+    [InlineData(false, "3 node(s) were unschedulable", "add a node")]
+    public void A_member_with_a_local_volume_waits_for_its_cordoned_node(bool isLocal, string refusal, string advice)
+    {
+        var cluster = new ObservationBuilder(TestResources.Cluster(configure: spec => spec.DisruptionBudget.Enabled = false));
+        cluster.WithVolume(2, volume => volume with { IsLocal = isLocal });
+        cluster.Cluster.Status = cluster.Plan().Status;
+        var node = cluster.Cluster.Status.Members![2].Node;
+        var unscheduled = new V1PodCondition { Type = "PodScheduled", Status = "False", Reason = "Unschedulable", Message = refusal };
+        var pending = new V1Pod { Metadata = new() { Name = "store-2", Uid = "new" }, Status = new() { Conditions = [unscheduled] } };
+
+        var status = cluster.WithUnreachableMember(2).WithPod(2, pod =>
+            PodView.From(pending, ClusterNames.Of(cluster.Cluster))! with { TemplateHash = pod.TemplateHash }).Plan().Status;
+
+        AssertCondition(status, ConditionTypes.Degraded, "True", "PodTrouble", advice);
+        Assert.Equal((isLocal ? node : null, 0), (status.Members![2].Node, status.FaultTolerance));
+    }
+
     [Fact]
     public void Ready_pods_that_the_operator_cannot_reach_are_not_a_lost_quorum()
     {

@@ -49,6 +49,20 @@ public sealed class EarlierBackupsTests
         Assert.Equal([1, 2, 3], _run.Kubernetes.Claims[0].Disk.Writes.Take(3));
     }
 
+    [Fact]
+    public void The_choice_shows_the_age_and_the_size_of_the_backups()
+    {
+        Answer("offsite", hasBackups: true);
+        var end = TestResources.Start.UtcDateTime.AddHours(-5);
+        var stored = new StoredClusterStatus { Namespace = "space", Name = "store", LastBackupAt = end.AddDays(-1), StoredBytes = 3 << 20 };
+        _stores["offsite"].Status.Clusters = [stored with { Recoverable = new() { To = end } }];
+
+        AssertStalled("EarlierBackups");
+
+        const string Expected = "They end at 2025-12-31 19:00:00Z (5 hours ago), and take 3 MiB.";
+        Assert.Contains(Expected, Status.Condition(ConditionTypes.Stalled).Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("backups", "EarlierBackups")]
     [InlineData("backups in a copy", "EarlierBackups")]
@@ -106,7 +120,8 @@ public sealed class EarlierBackupsTests
 
         Assert.Null(Status.ClusterId);
         Assert.Equal(reason, Status.Condition(ConditionTypes.Stalled).Reason);
-        Assert.Equal([reason], Remedies.FindProblems(Status).Select(problem => problem.Reason).Except(["NoBackup"]));
+        Assert.Equal([reason], Remedies.FindProblems(Status).Select(problem => problem.Reason));
+        Assert.Equal($"Stalled:{reason}", Status.Summary);
         AdviceCheck.Verify(Status, [.. Remedies.FindProblems(Status)]);
     }
 

@@ -62,6 +62,19 @@ public sealed class QuorumRecoveryTests
         Assert.Contains("ClusterReformed", Changes);
     }
 
+    [Fact]
+    public void Asks_the_lost_members_until_the_fencing_begins_and_not_afterwards()
+    {
+        _simulation.Inject(VolumeFault.ClaimDeletedOnLostNode, 0, 2);
+        _simulation.RunUntil(() => Status.Recovery?.State == RecoveryStates.Proposed);
+        _simulation.Approve(Status.Recovery!.Proposal!);
+
+        _simulation.RunUntil(() => Status.Recovery!.State == RecoveryStates.Approved);
+        Assert.Equal(["store-0", "store-1", "store-2"], _simulation.Observe().Probes.Keys.Order());
+        _simulation.RunUntil(() => Status.Recovery!.State == RecoveryStates.Fencing);
+        Assert.Equal(["store-1"], _simulation.Observe().Probes.Keys);
+    }
+
     /// <summary>The same accident can hit several members. Their volumes are then all that a salvage can use.</summary>
     [Theory]
     [InlineData(0, 1)]

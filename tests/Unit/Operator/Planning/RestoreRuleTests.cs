@@ -66,11 +66,28 @@ public sealed class RestoreRuleTests
         simulation.Settle();
 
         var condition = simulation.Cluster.Status.Condition(ConditionTypes.Restoring);
-        Assert.Equal(("CompletedFromOlderBackup", "skipped a backup"), (condition.Reason, condition.Message));
+        Assert.Equal("CompletedFromOlderBackup", condition.Reason);
+        Assert.EndsWith("skipped a backup", condition.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_automatic_restore_says_for_a_day_which_writes_are_lost()
+    {
+        const string Loss = "restored to 2026-01-01 07:11:20Z; later writes are lost";
+        var simulation = Create(new() { Backup = new() { StoreRef = new() { Name = "offsite" }, Optional = true } });
+        simulation.Agent.StateAt = new DateTimeOffset(2026, 1, 1, 7, 11, 20, TimeSpan.Zero);
+
+        simulation.Settle();
+
+        Assert.EndsWith(Loss, simulation.Cluster.Status.Condition(ConditionTypes.Restoring).Message, StringComparison.Ordinal);
+        Assert.Contains(simulation.Events, @event => @event.IsWarning && @event.Message.EndsWith(Loss, StringComparison.Ordinal));
+        Assert.Equal("True", simulation.Cluster.Status.Condition(ConditionTypes.DataRestored).Status);
+        simulation.Kubernetes.Now += TimeSpan.FromDays(1);
+        Assert.Equal("False", simulation.Plan().Status.Condition(ConditionTypes.DataRestored).Status);
     }
 
     [Theory]
-    [InlineData(null, "Completed", "with the writes up to 2026-01-01 10:42:00Z")]
+    [InlineData(null, "Completed", "restored to 2026-01-01 10:42:00Z")]
     [InlineData("too small after a jump", "CompletedWithSmallBump", "too small after a jump")]
     public void Reports_the_time_of_the_state_and_a_bump_that_is_too_small(string? warning, string reason, string message)
     {

@@ -6,6 +6,7 @@ using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning.Objects;
 using Raft.Operator.Planning.Observation;
+using Raft.Operator.Planning.Recovery;
 using Raft.Operator.Planning.Reporting;
 
 namespace Raft.Operator.Planning.Tests.Simulated;
@@ -37,6 +38,7 @@ internal sealed class OperatorSimulation
         _recovery = new RecoveryEffects(this);
         Standby = new StandbyAgent(this);
         Agent = new RestoreAgent(Kubernetes, Raft, Standby);
+        InPlace = new InPlaceAgent(this);
         _podCache = new CacheHistory<PodView>(Random, () => [.. Kubernetes.Pods.Values.Select(Kubernetes.View)]);
         _volumeCache = new CacheHistory<VolumeView>(Random, () => [.. Kubernetes.Claims.Values.Select(Kubernetes.View)]);
     }
@@ -51,6 +53,8 @@ internal sealed class OperatorSimulation
     public RestoreAgent Agent { get; }
 
     public StandbyAgent Standby { get; }
+
+    public InPlaceAgent InPlace { get; }
 
     public ImmutableArray<Rule> Rules { get; set; } = Planner.Rules;
     public List<string> Timeline { get; } = [];
@@ -77,6 +81,8 @@ internal sealed class OperatorSimulation
 
     /// <summary>The error that a broken step returns, or null if it appears to succeed.</summary>
     public string? StepError { get; set; }
+
+    public bool HasTrialPod => _trial.PodUid is not null;
 
     public int Plans { get; private set; }
 
@@ -125,12 +131,15 @@ internal sealed class OperatorSimulation
     {
         var members = IsLost() || Raft.Id?.ToString() != Cluster.Status.ClusterId ? new MemberList.Unknown("timeout") : Raft.List();
         var pods = live ? _podCache.Current : _podCache.Read();
+        var volumes = live ? _volumeCache.Current : _volumeCache.Read();
+        var asked = pods.Where(pod => !FencingRule.IsDoomed(Cluster.Status, pod, volumes.FirstOrDefault(
+            volume => volume.Ordinal == pod.Ordinal)));
         return Hide(new ClusterObservation
         {
             StatefulSet = Kubernetes.StatefulSet,
             Pods = pods,
-            Volumes = live ? _volumeCache.Current : _volumeCache.Read(),
-            Probes = pods.ToImmutableDictionary(pod => pod.Name, Probe),
+            Volumes = volumes,
+            Probes = asked.ToImmutableDictionary(pod => pod.Name, Probe),
             Members = members,
             Bootstrap = Agent.Observe() with { FollowAgent = Standby.Deployment, OldSource = Standby.OldSource },
             Neighbors =
@@ -143,11 +152,12 @@ internal sealed class OperatorSimulation
             Freeze = Standby.Freeze,
             Outages = Kubernetes.Pods.Values.Where(pod => pod.NodeDownSince is not null)
                 .ToImmutableDictionary(pod => pod.Ordinal, pod => new OutageView("node", pod.NodeDownSince)),
-            Backups = new([.. Agent.Backups], []),
+            Backups = new([.. Agent.Backups], []) { Stores = [RestoreAgent.Store] },
+            InPlace = InPlace.Observe(),
             Objects = [.. Kubernetes.Objects],
             Secrets = [.. Secrets],
             Comparison = Kubernetes.Now - _comparison?.StartedAt >= HashDuration ? _comparison! with { Verdict = Verdict } : _comparison,
-            VolumeTrial = RecordedProgress.Of(Cluster).HasMoveBegun ? _trial : new(),
+            VolumeTrial = RecordedProgress.Of(Cluster).HasMoveBegun || Cluster.Status.RestoreInPlace.IsOpen() ? _trial : new(),
             Warnings = pods.Where(pod => Kubernetes.Claims.GetValueOrDefault(pod.Ordinal)?.CanBind == false)
                 .ToImmutableDictionary(pod => pod.Ordinal, _ => "check the storage class")
                 .SetItems(Enumerable.Range(0, Kubernetes.Pods.Count >= Kubernetes.PodsMax ? Kubernetes.Replicas : 0)
@@ -174,6 +184,7 @@ internal sealed class OperatorSimulation
         Raft.Tick();
         Agent.Tick();
         Standby.Tick();
+        InPlace.Tick();
         if (!HasOutdatedCaches)
             return;
         _podCache.Record();
@@ -209,6 +220,7 @@ internal sealed class OperatorSimulation
         FormerClusterIds = status.FormerClusterIds,
         Bootstrap = status.Bootstrap,
         Recovery = status.Recovery,
+        RestoreInPlace = status.RestoreInPlace,
         FencedVolumes = status.FencedVolumes,
         Members = status.Members,
         Conditions = status.Conditions,
@@ -309,6 +321,9 @@ internal sealed class OperatorSimulation
             case StandbyStep standby when _basis == PlanBasis.Of(Cluster):
                 Standby.Execute(standby);
                 break;
+            case InPlaceStep restore when _basis == PlanBasis.Of(Cluster) && !isInterrupted:
+                InPlace.Execute(restore);
+                break;
             case Step.InitializeMember initialize:
                 Initialize(initialize);
                 break;
@@ -329,7 +344,7 @@ internal sealed class OperatorSimulation
                 Kubernetes.Pods.Values.FirstOrDefault(pod => pod.Uid == drain.Pod.Uid)?.DrainedAt = Kubernetes.Now;
                 break;
             case Step.StartVolumeTrial { Pod: var trial }:
-                var binds = trial.Spec.Volumes[0].Ephemeral.VolumeClaimTemplate.Spec.StorageClassName != "missing";
+                var binds = trial.Spec.Volumes[0].Ephemeral.VolumeClaimTemplate.Spec.StorageClassName != "missing" && !Kubernetes.LacksVolumes;
                 _trial = new("trial", trial.GetAnnotation(Labels.ApproveMove), binds, binds ? null : "check the storage class");
                 break;
             case Step.EndVolumeTrial:
@@ -466,6 +481,8 @@ internal sealed class OperatorSimulation
         Tick();
         Kubernetes.Objects.Clear();
         Standby.DeleteWithOwner();
+        InPlace.DeleteWithOwner();
+        _trial = new();
         foreach (var claim in Kubernetes.Claims.Values)
             (claim.ClusterUid, claim.WasRetained) = ("earlier", true);
         (Cluster.Status, Cluster.Metadata.Annotations) = (new(), null);

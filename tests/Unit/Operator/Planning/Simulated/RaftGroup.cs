@@ -35,6 +35,9 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
 
     /// <summary>The members with a CORRUPT alarm. <see cref="MemberId.None"/> means an unknown one.</summary>
     public HashSet<MemberId> Corrupt { get; } = [];
+    /// <summary>The number of the pause for a restore in place. It is replicated state, so a survivor keeps it.</summary>
+    public uint? Pause { get; set; }
+
     public MemberId? LeaderId { get; private set; }
     public ulong Committed { get; private set; } = 20000;
     public ulong Term { get; private set; } = 1;
@@ -216,6 +219,7 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
                 IsReady = leader is not null && !TurnsClientsAway(pod),
                 Ailments = ListAilments(id),
                 Standby = standby,
+                Pause = Pause,
                 DrainingFor = DrainingFor(pod),
                 MaxClusterVersion = pod.ClusterVersions.Latest,
             });
@@ -237,6 +241,9 @@ internal sealed class RaftGroup(Random random, Kubernetes kubernetes, ClusterNam
             "two clusters accept writes at the same time");
         var log = DiskOf(Members.First(member => member.Id == LeaderId)).Writes;
         Assert.True(log == Acknowledged || !Acknowledged.Except(log).Any(), "the leader lacks an acknowledged write");
+
+        if (Pause is not null)
+            return;
 
         // A damaged leader sends no snapshot to a new member. A member that is behind catches up if the writes have to wait for it.
         var receivers = Members.Where(member => IsRunning(member)

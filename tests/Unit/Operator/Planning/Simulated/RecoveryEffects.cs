@@ -69,7 +69,11 @@ internal sealed class RecoveryEffects(OperatorSimulation simulation)
 
     private void Record(RecoveryStep.RecordRecovery step)
     {
-        if (step.Next.State == RecoveryStates.Fencing)
+        if (step.InPlace is { } restore)
+        {
+            _approval = simulation.InPlace.BeginFencing(restore, step.Next);
+        }
+        else if (step.Next.State == RecoveryStates.Fencing)
         {
             _approval = simulation.Cluster.GetAnnotation(Labels.ApproveRecovery);
             Assert.True(_approval == step.Next.Proposal, "a recovery starts without a matching approval");

@@ -14,7 +14,7 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
 {
     public const int Messages = 5;
 
-    private static readonly RaftBackupStore Store = new()
+    public static readonly RaftBackupStore Store = new()
     {
         Metadata = new() { Name = "offsite" },
         Spec = new() { Volume = new() { ClaimName = "backups" } },
@@ -30,6 +30,9 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
 
     /// <summary>The failure with which each attempt ends, or null if the stored data is usable.</summary>
     public AgentFailureReason? Defect { get; set; }
+
+    /// <summary>The states that a restore in place has verified or saved, by their log indexes.</summary>
+    public Dictionary<long, ImmutableList<int>> States { get; } = [];
 
     public bool HasSuccessor { get; set; }
 
@@ -121,7 +124,9 @@ internal sealed class RestoreAgent(Kubernetes kubernetes, RaftGroup raft, Standb
 
     private void Complete(Pod pod, RestoreTask task)
     {
-        raft.Form(pod, new ClusterId(task.ClusterId), new MemberId(task.MemberId), Stored);
+        var index = (task.Origin as RestoreOrigin.NamedBackup)?.Target?.LogIndex;
+        raft.Form(pod, new ClusterId(task.ClusterId), new MemberId(task.MemberId), States.GetValueOrDefault(index ?? -1, Stored));
+        raft.Pause = null;
         if (_isImport)
             standby.Import();
     }
