@@ -66,14 +66,17 @@ internal static class BackupCommands
         // The stores also have the backups whose resources are gone.
         var known = backups.Select(backup => (backup.Status.Store, BackupLocation.TryParse(backup.Status.Path)?.Cluster)).ToList();
         var withSuccessor = stored.FindAll(state => stored.Exists(other => other.Follows(state)));
-        stored.RemoveAll(state => !withSuccessor.Contains(state) && state.Cluster.Backups <= known.Count(one =>
+        var unknown = stored.FindAll(state => withSuccessor.Contains(state) || state.Cluster.Backups > known.Count(one =>
             one == (state.Store, new ClusterLocation(state.Cluster.Namespace, state.Cluster.Name, state.Cluster.ClusterId))));
-        if (backups.Count > 0 || stored.Count == 0)
+        if (backups.Count > 0 || unknown.Count == 0)
             PrintResources(backups);
-        if (backups.Count > 0 && stored.Count > 0)
+        if (backups.Count > 0 && unknown.Count > 0)
             Console.WriteLine();
-        if (stored.Count > 0)
-            PrintStored(stored);
+        if (unknown.Count > 0)
+            PrintStored(unknown);
+
+        var schedules = await call.Api.TryListAsync<RaftBackupSchedule>();
+        new StoredTimelines(call.Api.Namespace, backups, schedules).Print(stored);
         if (withSuccessor.Count > 0)
             Console.WriteLine("\nNo retention applies to an earlier history. To delete one, remove NAMESPACE/CLUSTER/ID/ in its store.");
     }

@@ -17,6 +17,9 @@ internal sealed record ClusterSummary(
     RecoverableRangeStatus? Recoverable, List<MemberSummary> Members, List<ProblemSummary> Problems, string? Notice, bool? Stale,
     IList<RecoverableRangeStatus>? FormerRecoverable, FollowStatus? Standby)
 {
+    /// <inheritdoc cref="RaftClusterStatus.Summary"/>
+    public string? Headline { get; private init; }
+
     /// <inheritdoc cref="AccessStatus.CopiedUsers"/>
     public IList<string>? CopiedUsers { get; private init; }
 
@@ -54,6 +57,7 @@ internal sealed record ClusterSummary(
             survey.Tolerance, status.Access?.AuthEnabled, status.Backup?.LastVerifiedAt, status.Backup?.Recoverable, survey.Members,
             problems, survey.Notice, staleness is null ? null : true, status.Backup?.Former, status.Standby)
         {
+            Headline = status.Summary ?? status.Phase,
             Actions = status.Actions,
             CopiedUsers = status.Standby.RejectsWrites() ? null : status.Access?.CopiedUsers,
             CopiedRoles = status.Standby.RejectsWrites() ? null : status.Access?.CopiedRoles,
@@ -68,11 +72,14 @@ internal sealed record ClusterSummary(
             && other.Message?.Contains(message, StringComparison.Ordinal) == true));
     }
 
+    /// <summary>Users and roles that have not been applied are then only a consequence.</summary>
+    private static bool IsDown(RaftCluster cluster) => Invocation.Condition(cluster, ConditionTypes.Available)?.Status == false;
+
     private static IEnumerable<ProblemSummary> FindProblems(RaftCluster cluster, RaftClusterStatus status)
     {
         if (status.ObservedGeneration != cluster.Generation())
             yield return new("NotObserved", "the operator has not seen the latest spec", "if this persists, check that it is running");
-        if (status.Access?.Problem is { } problem && !status.Standby.RejectsWrites())
+        if (status.Access?.Problem is { } problem && !status.Standby.RejectsWrites() && !IsDown(cluster))
             yield return new("AccessNotApplied", problem, "remove the cause; the operator then tries again");
 
         if (RolloutReport.FindHold(cluster) is { } hold)
@@ -85,9 +92,9 @@ internal sealed record ClusterSummary(
     private static async Task<IEnumerable<ProblemSummary>> FindUnreadyAsync<T>(
         Invocation call, RaftCluster cluster, Func<T, (RaftRoleSpec Spec, RaftRoleStatus? Status)> read)
         where T : IKubernetesObject<V1ObjectMeta> =>
-        from resource in cluster.Status?.Access is null ? [] : await call.Api.TryListAsync<T>()
+        from resource in cluster.Status?.Access is null || IsDown(cluster) ? [] : await call.Api.TryListAsync<T>()
         where read(resource).Spec.ClusterRef.Name == cluster.Name()
         from ready in read(resource).Status?.Conditions ?? []
         where ready.Status == "False"
-        select new ProblemSummary(ready.Reason ?? "", ready.Message, $"follow this message for {resource.Kind} {resource.Name()}");
+        select new ProblemSummary(ready.Reason ?? "", $"{resource.Kind} {resource.Name()}: {ready.Message}", Remedy: null);
 }

@@ -26,9 +26,12 @@ internal static partial class RestoreCommand
         Description = "Added to the revision. 0 keeps the revision and the history. By default, the revision jumps to the clock.",
     };
 
-    public static Command Create() => new Command("restore", "Restore a cluster's data into a new one. The original does not change.")
+    private static readonly Option<bool> InPlace = new("--in-place") { Description = "Return the running cluster to that state." };
+
+    public static Command Create() => new Command("restore", "Restore a cluster's data into a new one, or in place.")
     {
-        Flags.Cluster, To, Revision, LogIndex, Backup, ClusterId, Image, Name, Bump, Flags.Store, Flags.Yes,
+        Flags.Cluster, To, Revision, LogIndex, Backup, ClusterId, InPlace, InPlaceRestore.Discard, Image, Name, Bump, Flags.Store,
+        Flags.Yes,
     }.Changing(RunAsync);
 
     private static async Task RunAsync(Invocation call)
@@ -41,7 +44,32 @@ internal static partial class RestoreCommand
         if (call.Get(Bump) is < 0 or > BootstrapSpec.BumpRevisionMax)
             throw new PluginException($"--bump-revision must be between 0 and {BootstrapSpec.BumpRevisionMax}");
 
+        if (call.Get(InPlaceRestore.Discard) && !call.Get(InPlace))
+            throw new PluginException($"{InPlaceRestore.Discard.Name} applies only to --in-place");
+
         var backup = call.Get(Backup) is { } named ? await call.Api.GetAsync<RaftBackup>(named) : null;
+        if (call.Get(InPlace))
+            await RestoreInPlaceAsync(call, backup, targets == 0 ? null : target);
+        else
+            await RestoreCopyAsync(call, backup, targets == 0 ? null : target);
+    }
+
+    private static async Task RestoreInPlaceAsync(Invocation call, RaftBackup? backup, RestoreTargetSpec? target)
+    {
+        if (call.Get(Image) is not null || call.Get(Name) is not null || call.Get(Bump) is not null)
+            throw new PluginException("--name, --image and --bump-revision apply only to a new cluster; omit them, or --in-place");
+
+        var cluster = await call.GetClusterAsync(call.Get(Flags.Cluster) ?? backup?.Spec.ClusterRef.Name);
+        var origin = backup is not null
+            ? new BackupBootstrapSpec { Name = backup.Name() }
+            : new() { StoreRef = await BackupCommands.SelectStoreAsync(call, cluster), ClusterId = call.Get(ClusterId) };
+        origin.Target = target;
+        await new InPlaceRestore(call, cluster, origin).RunAsync();
+    }
+
+    private static async Task RestoreCopyAsync(Invocation call, RaftBackup? backup, RestoreTargetSpec? target)
+    {
+        var time = target?.Time;
         var source = await FindSourceAsync(call, call.Get(Flags.Cluster) ?? backup?.Spec.ClusterRef.Name);
         var origins = new RestoreOrigins(call, time, call.Get(ClusterId));
         var origin = backup is not null ? new BackupBootstrapSpec { Name = backup.Name() }
@@ -49,9 +77,9 @@ internal static partial class RestoreCommand
             : await origins.FindLostAsync(call.Get(Flags.Cluster));
         var name = call.Get(Name) ?? $"{source?.Name() ?? origin.ClusterName ?? backup?.Spec.ClusterRef.Name}-restored";
         if (!call.Get(Flags.DryRun) && await call.Api.FindAsync<RaftCluster>(name) is not null)
-            throw new PluginException($"RaftCluster {name} exists, and a restore never overwrites data; choose another --name");
+            throw new PluginException($"RaftCluster {name} exists, and a restore never overwrites data; choose another --name, or --in-place");
 
-        origin.Target = targets == 0 ? null : target;
+        origin.Target = target;
         origin.BumpRevision = call.Get(Bump);
 
         // The copy must not take over the addresses of the original, and its members need certificates for their own names.

@@ -74,12 +74,11 @@ internal static class StatusCommand
     private static void Print(ClusterSummary summary)
     {
         // The message of the step often repeats that of a problem.
-        if (summary.Activity is { } activity
-            && summary.Problems.Exists(one => one.Message?.Contains(activity, StringComparison.Ordinal) == true))
+        if (summary.Activity is { } activity && IsShown(summary, activity))
             summary = summary with { Activity = null };
         var phase = summary.Stale == true ? $"unknown; last reported as {summary.Phase ?? "nothing"}"
-            : summary.Activity is null ? summary.Phase
-            : $"{summary.Phase}: {summary.Activity}";
+            : summary.Activity is null ? summary.Headline
+            : $"{summary.Headline}: {summary.Activity}";
         var isParked = summary.Phase == Phases.Hibernated;
         var ranges = (summary.FormerRecoverable ?? []).Append(summary.Recoverable).Where(range => range?.From is not null).DefaultIfEmpty();
         Console.WriteLine($"""
@@ -109,18 +108,27 @@ internal static class StatusCommand
             Console.WriteLine(Terminal.Clean(line));
         foreach (var (reason, message, remedy, runbook) in summary.Problems)
         {
-            var advice = $"  Remedy: {remedy}{(runbook is null ? "" : $"\n  Runbook: {runbook}")}";
-            Terminal.Line($"\n{Terminal.Clean(reason)}: {Terminal.Clean(message)}\n{advice}", new Style(Color.Yellow));
+            string?[] lines =
+            [
+                $"\n{Terminal.Clean(reason)}: {Terminal.Clean(message)}",
+                remedy is null ? null : $"  Remedy: {remedy}",
+                runbook is null ? null : $"  Runbook: {runbook}",
+            ];
+            Terminal.Line(string.Join('\n', lines.OfType<string>()), new Style(Color.Yellow));
         }
 
-        if (summary.Actions is { } actions)
-            Print(actions);
+        var further = (summary.Actions ?? []).Where(action => !IsShown(summary, action.Command ?? action.Description)).ToList();
+        if (further.Count > 0)
+            Print(further);
         if (summary.Notice is not null)
             Console.Error.WriteLine($"warning: {Terminal.Clean(summary.Notice)}");
     }
 
+    private static bool IsShown(ClusterSummary summary, string text) =>
+        summary.Problems.Exists(problem => problem.Message?.Contains(text, StringComparison.Ordinal) == true);
+
     /// <summary>The messages above have the descriptions.</summary>
-    private static void Print(IList<ClusterAction> actions)
+    private static void Print(List<ClusterAction> actions)
     {
         Console.WriteLine("\nPossible actions:");
         foreach (var action in actions)

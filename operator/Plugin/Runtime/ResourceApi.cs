@@ -114,6 +114,11 @@ internal sealed class ResourceApi(
             new V1Patch(change.ToJsonString(), V1Patch.PatchType.MergePatch), TypeOf<T>().Group, TypeOf<T>().ApiVersion, @namespace,
             TypeOf<T>().PluralName, name, dryRun: isDryRun ? "All" : null, fieldValidation: "Strict", cancellationToken: stop);
 
+    /// <summary>Applies a JSON patch that withdraws a request, also after the command has been interrupted.</summary>
+    public Task CleanUpAsync<T>(string name, JsonArray operations) => client.CustomObjects.PatchNamespacedCustomObjectAsync(
+        new V1Patch(operations.ToJsonString(), V1Patch.PatchType.JsonPatch), RaftCluster.Group, RaftCluster.Version, @namespace,
+        TypeOf<T>().PluralName, name, cancellationToken: CancellationToken.None);
+
     /// <summary>Deletes a temporary resource, also after the command has been interrupted.</summary>
     public Task CleanUpAsync<T>(string name) => client.CustomObjects.DeleteNamespacedCustomObjectAsync(
         RaftCluster.Group, RaftCluster.Version, @namespace, TypeOf<T>().PluralName, name, cancellationToken: CancellationToken.None);
