@@ -17,6 +17,7 @@ spec:
     quotaBackendBytes: 4294967296 # 4 GiB
   compaction: {retention: 1h}
   placement: {requireSpread: Zones}
+  auth: {enabled: true}
   bootstrap: # restores the latest backup if the volumes are gone, and otherwise has no effect
     backup: {storeRef: {name: offsite}, optional: true}
 ---
@@ -42,3 +43,11 @@ spec:
   schedule: "0 */6 * * *"
   archiving: {enabled: true}
   verification: {interval: 24h, volumeSize: 20Gi}
+---
+apiVersion: raft.io/v1alpha1
+kind: RaftUser # one for each application, which mounts the Secret NAME-credentials
+metadata:
+  name: orders
+spec:
+  clusterRef: {name: production}
+  permissions: [{prefix: orders/, access: ReadWrite}]

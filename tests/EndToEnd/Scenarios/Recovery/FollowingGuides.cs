@@ -45,6 +45,20 @@ public sealed class FollowingGuides(SampleCluster shared) : RecoveryScenario(sha
     });
 
     [Fact]
+    [Trait("Duration", "long")]
+    public async Task The_point_in_time_guide_restores_in_place()
+    {
+        var guide = new Guide(Environment, "restore-to-a-point-in-time");
+        await RecreateSampleAsync();
+        await BackupGuide.RunAsync("Create a store");
+
+        var output = await guide.RunAsync("Enable log archiving", "Simulate the accident", "Restore in place");
+
+        Assert.EndsWith("balance\n100\n", output);
+        await DiscardSampleAsync();
+    }
+
+    [Fact]
     public async Task The_point_in_time_guide_undoes_the_deletion_of_all_keys()
     {
         var guide = new Guide(Environment, "restore-to-a-point-in-time");

@@ -34,6 +34,9 @@ public sealed class ReapplyingProduction(SampleCluster shared) : RecoveryScenari
         await ReapplyAsync(example);
         await _cluster.WaitUntilStableAsync(3);
         Assert.Equal("first", await ReadAsync());
+        await Resource(_cluster).WaitForConditionAsync("DataRestored", message: "; later writes are lost");
+        await new CustomResource(Kubernetes, "RaftUser", "orders").WaitForConditionAsync("Ready");
+        await _cluster.PluginAsync("put", "orders/1", "paid", "--secret", "orders-credentials");
         await WriteAndArchiveAsync("second");
 
         await ReapplyAsync(withoutRestore);
@@ -111,5 +114,6 @@ public sealed class ReapplyingProduction(SampleCluster shared) : RecoveryScenari
         await _cluster.KubectlAsync("wait", "--for=jsonpath={.status.phase}=Running", "pod/production-0", "--timeout=2m");
         Assert.Contains("raft.io/approve-empty-start", await _cluster.KubectlAsync("describe", "raftcluster", _cluster.Name));
         Assert.Null((await Resource(_cluster).GetStatusAsync())["clusterId"]);
+        Assert.Contains("Stalled:EarlierBackups", await _cluster.KubectlAsync("get", "raftclusters"));
     }
 }
