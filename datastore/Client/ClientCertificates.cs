@@ -27,17 +27,22 @@ public sealed record ClientCertificates(string? AuthorityFile = null, string? Ce
     {
         var options = new SslClientAuthenticationOptions { CertificateChainPolicy = TrustedAuthorities.CreateSystemPolicy() };
         if (AuthorityFile is not null)
-            new TrustedAuthorities(ReadAll(AuthorityFile), Path.GetFileName(AuthorityFile)).ApplyTo(options);
+        {
+            var trusted = ReadAll(AuthorityFile);
+            new TrustedAuthorities(trusted.All, trusted.Annotate(Path.GetFileName(AuthorityFile))).ApplyTo(options);
+        }
+
         if (CertificateFile is not null)
-            options.ClientCertificateContext = SslStreamCertificateContext.Create(ReadPair(), ReadAll(CertificateFile), offline: true);
+            options.ClientCertificateContext = SslStreamCertificateContext.Create(ReadPair(), ReadAll(CertificateFile).All, offline: true);
         return options;
     }
 
-    private static X509Certificate2Collection ReadAll(string file)
+    private static PemCertificates ReadAll(string file)
     {
-        var certificates = new X509Certificate2Collection();
-        certificates.ImportFromPem(PemText.Read(file));
-        return certificates.Count > 0 ? certificates : throw new CryptographicException($"{file} contains no PEM certificate");
+        var certificates = PemCertificates.Read(file);
+        return certificates.All.Count > 0
+            ? certificates
+            : throw new CryptographicException(certificates.Annotate($"{file} contains no PEM certificate"));
     }
 
     private X509Certificate2 ReadPair()

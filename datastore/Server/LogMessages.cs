@@ -146,6 +146,8 @@ internal static partial class LogMessages
         + "and password hashes")]
     public static partial void DataDirectoryExposed(this ILogger logger, string directory, string mode);
 
+    [LoggerMessage(212, LogLevel.Warning, "{File} has {Damage}, which is ignored; copy that certificate again, or remove the block")]
+    public static partial void CertificateSkipped(this ILogger logger, string file, string damage);
 
     [LoggerMessage(61, LogLevel.Error, "{File} expired on {Expiry:u} ({Subject}); TLS connections may fail until it is renewed")]
     public static partial void CertificateExpired(this ILogger logger, string file, string subject, DateTimeOffset expiry);

@@ -54,7 +54,7 @@ internal static class ServerApplication
         Logging.Configure(builder.Logging, options);
 
         var clientCertificates = Load(
-            options.ClientTls, "client",
+            options.ClientTls with { ClosesUntrusted = true }, "client",
             [.. options.ListenClientUrls, .. options.ListenClientHttpUrls, .. options.ListenMetricsUrls, .. options.AdvertiseClientUrls]);
         var peerCertificates = Load(options.PeerTls, "peer", [.. options.ListenPeerUrls, .. options.AdvertisePeerUrls]);
         var tokens = CreateTokens(options, startLogger);
@@ -74,7 +74,7 @@ internal static class ServerApplication
                 files.Refused = kestrel.ApplicationServices.GetRequiredService<AuditLog>().AddRefusal;
             ListenerConfiguration.Configure(kestrel, options, clientCertificates, peerCertificates);
         });
-        builder.Services.AddHostedService(_ => new RevocationCheck(certificates, TimeProvider.System));
+        builder.Services.AddHostedService(_ => new OpenConnectionCheck(certificates, TimeProvider.System));
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(_ => new BlockPool(options.Memory.IdleBufferBytes));
         builder.Services.AddSingleton(new PeerCertificates(peerCertificates));
         builder.Services.AddSingleton(tokens);

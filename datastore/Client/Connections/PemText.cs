@@ -2,14 +2,15 @@
 
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
 using Raft.Client.Settings;
 
 namespace Raft.Client.Connections;
 
 /// <summary>
-/// Reads PEM files. Concatenating files from Windows leaves byte order marks between the blocks, after which .NET silently skips a block.
+/// Reads PEM files. .NET skips a block unless white space surrounds it. Joining files leaves a byte order mark there, or nothing.
 /// </summary>
-public static class PemText
+public static partial class PemText
 {
     /// <exception cref="IOException">The file cannot be read.</exception>
     public static string Read(string file)
@@ -37,5 +38,49 @@ public static class PemText
         return null;
     }
 
-    private static string Clean(string text) => text.Replace(SettingText.ByteOrderMark, '\n');
+    /// <summary>Passes the content of each block with a label to a reader, and returns the lines at which damaged blocks begin.</summary>
+    /// <param name="read">Rejects a content with a <see cref="CryptographicException"/>.</param>
+    public static List<int> ReadBlocks(string pem, string label, Action<byte[]> read)
+    {
+        List<int> damaged = [];
+        var start = 0;
+        while (PemEncoding.TryFind(pem.AsSpan(start), out var block))
+        {
+            var rest = pem.AsSpan(start);
+            var blockStart = start + block.Location.Start.Value;
+            CheckGap(start, blockStart);
+            try
+            {
+                if (rest[block.Label].SequenceEqual(label))
+                    read(Convert.FromBase64String(rest[block.Base64Data].ToString()));
+            }
+            catch (CryptographicException)
+            {
+                damaged.Add(GetLine(blockStart));
+            }
+
+            start += block.Location.End.Value;
+        }
+
+        CheckGap(start, pem.Length);
+        return damaged;
+
+        void CheckGap(int from, int to)
+        {
+            if (RestOfBlock().Match(pem, from, to - from) is { Success: true } rest)
+                damaged.Add(GetLine(rest.Index));
+        }
+
+        int GetLine(int index) => 1 + pem.AsSpan(0, index).Count('\n');
+    }
+
+    /// <summary>Inserts spaces, so that the lines keep their numbers.</summary>
+    private static string Clean(string text) => EndMarker().Replace(text.Replace(SettingText.ByteOrderMark, ' '), "$0 ");
+
+    [GeneratedRegex("-----END [A-Z0-9 ]+-----")]
+    private static partial Regex EndMarker();
+
+    /// <summary>What no comment contains: a part of a marker, its dashes in another encoding (either way), or binary data.</summary>
+    [GeneratedRegex(@"--(BEGIN|END) |-\x00-|\u2D2D|[\x01-\x08\p{Co}]")]
+    private static partial Regex RestOfBlock();
 }

@@ -12,23 +12,23 @@ namespace Raft.Server.Tls;
 /// </summary>
 internal sealed class AcceptedChains(TimeProvider time)
 {
-    /// <summary>This many take about 3 MiB, and twice as much with a revocation list.</summary>
+    /// <summary>This many take about 12 MiB.</summary>
     private const int CountMax = 16_384;
 
-    private readonly ConcurrentDictionary<string, (DateTime From, DateTime Until, CertificateId[] Chain)> _chains = [];
+    private readonly ConcurrentDictionary<string, (DateTime From, DateTime Until, ChainLink[] Chain)> _chains = [];
 
     /// <summary>Returns the reason for refusing a chain, or null.</summary>
     /// <param name="sent">All certificates that the client has sent, starting with its own.</param>
     /// <param name="check">Runs if the chain is not known. It must pass each certificate on which it relies to its argument.</param>
-    /// <param name="chain">Receives these certificates. It must be null in all calls, or in none.</param>
+    /// <param name="chain">Receives these certificates.</param>
     public string? Check(
-        IEnumerable<X509Certificate2> sent, Func<Action<X509Certificate2>, string?> check, List<CertificateId>? chain = null)
+        IEnumerable<X509Certificate2> sent, Func<Action<X509Certificate2>, string?> check, List<ChainLink> chain)
     {
         var key = Convert.ToBase64String(SHA256.HashData([.. sent.SelectMany(static certificate => certificate.RawData)]));
         var now = time.GetUtcNow().UtcDateTime;
         if (_chains.TryGetValue(key, out var known) && known.From <= now && now <= known.Until)
         {
-            chain?.AddRange(known.Chain);
+            chain.AddRange(known.Chain);
             return null;
         }
 
@@ -37,13 +37,13 @@ internal sealed class AcceptedChains(TimeProvider time)
         {
             var (first, last) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
             (from, until) = (first > from ? first : from, last < until ? last : until);
-            chain?.Add(CertificateId.Of(certificate));
+            chain.Add(ChainLink.Of(certificate));
         });
         if (refusal is null)
         {
             if (_chains.Count >= CountMax)
                 _chains.Clear();
-            _chains[key] = (from, until, [.. chain ?? []]);
+            _chains[key] = (from, until, [.. chain]);
         }
 
         return refusal;

@@ -12,7 +12,7 @@ using Raft.Client.Connections;
 namespace Raft.Server.Tls;
 
 /// <param name="Name">The common name, or null if the caller has presented no certificate.</param>
-/// <param name="WasAccepted">Whether the connection was open when the certificate was revoked.</param>
+/// <param name="WasAccepted">Whether the connection was open when the certificate was revoked, or its CA was removed.</param>
 internal sealed record RefusedCertificate(EndPoint? Address, string? Name, string Reason, bool WasAccepted);
 
 /// <summary>
@@ -37,9 +37,7 @@ internal sealed class CertificateFiles
     private readonly ReloadedFiles<SslStreamCertificateContext> _own;
     private readonly ReloadedFiles<SslStreamCertificateContext?> _outgoing;
     private readonly ReloadedFiles<RevocationLists> _revoked;
-
-    /// <summary>Null without a revocation list.</summary>
-    private readonly OpenConnections? _connections;
+    private readonly OpenConnections _connections = new();
 
     private Loaded _loaded;
     private long _lastCheck;
@@ -57,7 +55,6 @@ internal sealed class CertificateFiles
             [files.ClientCertificateFile, files.ClientKeyFile],
             () => files.ClientCertificateFile.Length > 0 ? LoadPair(files.ClientCertificateFile, files.ClientKeyFile) : null, logger);
         _revoked = new([files.RevocationListFile], LoadRevocations, logger);
-        _connections = files.RevocationListFile.Length > 0 ? new() : null;
         _loaded = Combine();
         _lastCheck = Environment.TickCount64;
     }
@@ -68,7 +65,9 @@ internal sealed class CertificateFiles
     /// <summary>Hears of each caller whose certificate is refused.</summary>
     public Action<RefusedCertificate>? Refused { get; set; }
 
-    public bool CanRevoke => _connections is not null;
+    public bool CanRevoke => _files.RevocationListFile.Length > 0;
+
+    private bool ChecksOpenConnections => CanRevoke || (_files.ClosesUntrusted && _files.TrustedCaFile.Length > 0);
 
     /// <summary>Returns a number that grows whenever changed files have been loaded.</summary>
     public int GetVersion()
@@ -119,15 +118,19 @@ internal sealed class CertificateFiles
         };
     }
 
-    /// <summary>Closes the connections whose certificate, or one of whose CAs, the revocation list now contains.</summary>
-    public void CloseRevoked() => _connections?.CloseRevoked(Current().Check);
+    /// <inheritdoc cref="OpenConnections.CloseRefused"/>
+    public void CloseRefused()
+    {
+        if (ChecksOpenConnections)
+            _connections.CloseRefused(Current().Check);
+    }
 
     private bool AcceptsCaller(
         CertificateCheck check, SslStream stream, X509Certificate2? certificate, X509Chain? presented, ConnectionContext? connection)
     {
-        List<CertificateId>? chain = _connections is null ? null : [];
+        List<ChainLink> chain = [];
         var refusal = check.CheckClient(certificate, presented, chain);
-        if (refusal is null && chain is not [_, ..])
+        if (refusal is null && (chain.Count == 0 || !ChecksOpenConnections))
             return true;
 
         var (subject, name) = (certificate?.Subject, certificate?.GetNameInfo(X509NameType.SimpleName, forIssuer: false));
@@ -137,12 +140,17 @@ internal sealed class CertificateFiles
             return false;
         }
 
-        _connections!.Add(stream, chain!, reason =>
+        _connections.Add(stream, new(chain, Close)
+        {
+            Redirect = () => connection?.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose(),
+        });
+        return true;
+
+        void Close(string reason)
         {
             connection?.Features.Get<IConnectionLifetimeFeature>()?.Abort(); // a graceful close would serve further calls
             Report(reason, wasAccepted: true);
-        });
-        return true;
+        }
 
         void Report(string reason, bool wasAccepted)
         {
@@ -154,19 +162,22 @@ internal sealed class CertificateFiles
     private bool AcceptsPeer(
         CertificateCheck check, SslStream stream, X509Certificate2? certificate, X509Chain? presented, SslPolicyErrors errors)
     {
-        var (chain, subject, host) = (new List<CertificateId>(), certificate?.Subject, stream.TargetHostName);
+        var (chain, subject, host) = (new List<ChainLink>(), certificate?.Subject, stream.TargetHostName);
         if (check.CheckServer(certificate, presented, host, errors, chain) is { } refusal)
         {
             _refusals.Add(subject, refusal, host);
             return false;
         }
 
-        _connections?.Add(stream, chain, reason =>
+        if (CanRevoke)
+            _connections.Add(stream, new(chain, Close));
+        return true;
+
+        void Close(string reason)
         {
             stream.Dispose();
             _refusals.Add(subject, reason, host);
-        });
-        return true;
+        }
     }
 
     private Loaded Current()
@@ -205,12 +216,12 @@ internal sealed class CertificateFiles
             SslStreamCertificateContext.Create(
                 own.TargetCertificate, [.. own.IntermediateCertificates], offline: true, Announce(authorities)),
             _outgoing.Value,
-            new CertificateCheck(_files, new(authorities, _files.TrustedCaFile), _revoked.Value));
+            new CertificateCheck(_files, authorities, _revoked.Value));
     }
 
     private X509Certificate2Collection LoadAuthorities()
     {
-        var authorities = _files.TrustedCaFile.Length > 0 ? PemFiles.ReadCertificates(_files.TrustedCaFile) : [];
+        var authorities = _files.TrustedCaFile.Length > 0 ? PemFiles.ReadCertificates(_files.TrustedCaFile, _logger) : [];
         foreach (var authority in authorities)
             WarnIfExpired(_files.TrustedCaFile, authority.Subject, authority.NotAfter);
         return authorities;
@@ -233,7 +244,7 @@ internal sealed class CertificateFiles
 
     private SslStreamCertificateContext LoadPair(string certificateFile, string keyFile)
     {
-        var pair = PemFiles.ReadPair(certificateFile, keyFile);
+        var pair = PemFiles.ReadPair(certificateFile, keyFile, _logger);
 
         // An expired certificate does not prevent startup, because the clock may still be wrong shortly after boot.
         WarnIfExpired(certificateFile, pair.TargetCertificate.Subject, pair.TargetCertificate.NotAfter);

@@ -5,25 +5,43 @@ using System.Runtime.CompilerServices;
 
 namespace Raft.Server.Tls;
 
-/// <summary>The connections that a new revocation list could concern. An entry disappears with its stream. Thread-safe.</summary>
+/// <param name="Chain">The other side's certificate and its CAs.</param>
+/// <param name="Close">Ends the connection at once. It gets the reason.</param>
+internal sealed record OpenConnection(IReadOnlyList<ChainLink> Chain, Action<string> Close)
+{
+    /// <summary>Asks the other side to send its further calls over a new connection.</summary>
+    public Action? Redirect { get; init; }
+
+    public bool HadLostTrust { get; set; }
+}
+
+/// <summary>The connections that a changed file could concern. An entry disappears with its stream.</summary>
 internal sealed class OpenConnections
 {
-    private readonly ConditionalWeakTable<SslStream, Entry> _entries = [];
+    private readonly ConditionalWeakTable<SslStream, OpenConnection> _entries = [];
 
-    /// <param name="chain">The other side's certificate and its CAs.</param>
-    /// <param name="close">Gets the reason.</param>
-    public void Add(SslStream stream, IReadOnlyList<CertificateId> chain, Action<string> close) =>
-        _entries.AddOrUpdate(stream, new(chain, close));
+    /// <summary>Thread-safe.</summary>
+    public void Add(SslStream stream, OpenConnection connection) => _entries.AddOrUpdate(stream, connection);
 
-    public void CloseRevoked(CertificateCheck check)
+    /// <summary>
+    /// A revocation ends a connection at once. A removed CA ends it at the next call, so that its running requests can complete, and a
+    /// file that was read while it was being written ends none.
+    /// </summary>
+    public void CloseRefused(CertificateCheck check)
     {
-        foreach (var (stream, entry) in _entries)
+        foreach (var (stream, connection) in _entries)
         {
             // A stream cannot be read after its end, or during its handshake. The next call then finds it.
-            if (stream.CanRead && check.FindRevocation(entry.Chain) is { } reason && _entries.Remove(stream))
-                entry.Close(reason);
+            if (!stream.CanRead)
+                continue;
+
+            var lostTrust = check.FindLostTrust(connection.Chain);
+            var reason = check.FindRevocation(connection.Chain) ?? (connection.HadLostTrust ? lostTrust : null);
+            connection.HadLostTrust = lostTrust is not null;
+            if (reason is not null && _entries.Remove(stream))
+                connection.Close(reason);
+            else if (lostTrust is not null)
+                connection.Redirect?.Invoke();
         }
     }
-
-    private sealed record Entry(IReadOnlyList<CertificateId> Chain, Action<string> Close);
 }

@@ -11,16 +11,21 @@ namespace Raft.Server.Tls;
 internal static class PemFiles
 {
     /// <summary>Throws if the file has no certificate, because .NET would fall back to the system trust store.</summary>
-    public static X509Certificate2Collection ReadCertificates(string file) => Use(file, static file =>
+    public static X509Certificate2Collection ReadCertificates(string file, ILogger logger)
     {
-        var certificates = new X509Certificate2Collection();
-        certificates.ImportFromPem(PemText.Read(file));
-        return certificates.Count > 0 ? certificates : throw new CryptographicException("the file contains no certificate in PEM format");
-    });
+        var certificates = Use(file, static file => PemCertificates.Read(file) switch
+        {
+            { All.Count: 0 } none => throw new CryptographicException(none.Annotate("the file contains no certificate in PEM format")),
+            var found => found,
+        });
+        if (certificates.Damage is { } damage)
+            logger.CertificateSkipped(file, damage);
+        return certificates.All;
+    }
 
-    public static SslStreamCertificateContext ReadPair(string certificateFile, string keyFile)
+    public static SslStreamCertificateContext ReadPair(string certificateFile, string keyFile, ILogger logger)
     {
-        var certificates = ReadCertificates(certificateFile);
+        var certificates = ReadCertificates(certificateFile, logger);
         var leaf = Use(keyFile, key => certificates[0].GetKeyAlgorithm() switch
         {
             "1.3.101.112" or "1.3.101.113" =>

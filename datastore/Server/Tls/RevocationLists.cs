@@ -7,19 +7,9 @@ using Raft.Client.Connections;
 
 namespace Raft.Server.Tls;
 
-/// <summary>Identifies a certificate. Serial numbers are only unique within one CA.</summary>
-/// <param name="SerialNumber">In hexadecimal, without the leading zeros that the DER encoding may add.</param>
-internal readonly record struct CertificateId(string Issuer, string SerialNumber)
-{
-    public static CertificateId Of(X509Certificate2 certificate) => Of(certificate.IssuerName.Name, certificate.SerialNumberBytes.Span);
-
-    public static CertificateId Of(string issuer, ReadOnlySpan<byte> serialNumber) =>
-        new(issuer, Convert.ToHexString(serialNumber.TrimStart((byte)0)));
-}
-
 /// <summary>
-/// The revoked certificates listed in a CRL file (RFC 5280, section 5). The file contains either one list in DER format or any number of
-/// lists in PEM format. As in etcd, the file is trusted: signatures and dates are not checked.
+/// The revoked certificates listed in a CRL file (RFC 5280, section 5). The file contains any number of lists, either all in DER or
+/// all in PEM format. As in etcd, the file is trusted: signatures and dates are not checked.
 /// </summary>
 internal sealed class RevocationLists
 {
@@ -33,34 +23,20 @@ internal sealed class RevocationLists
     /// <summary>The time by which the next list should be published, or null if no list specifies a time.</summary>
     public DateTimeOffset? NextUpdate { get; private set; }
 
-    /// <exception cref="CryptographicException">The file contains no revocation list.</exception>
+    /// <exception cref="CryptographicException">The file contains no revocation list, or a part of it cannot be read.</exception>
     public static RevocationLists Parse(byte[] file)
     {
         var lists = new RevocationLists();
-        try
+        var text = PemText.Decode(file);
+        if (!text.Contains("-----", StringComparison.Ordinal))
         {
-            var text = PemText.Decode(file).AsSpan();
-            var isPem = false;
-            while (PemEncoding.TryFind(text, out var fields))
-            {
-                isPem = true;
-                if (text[fields.Label] is PemLabel)
-                {
-                    lists.Add(Convert.FromBase64String(text[fields.Base64Data].ToString()));
-                }
-
-                text = text[fields.Location.End..];
-            }
-
-            if (!isPem)
-            {
-                lists.Add(file);
-            }
+            lists.AddAll(file);
         }
-        catch (AsnContentException error)
+        else if (PemText.ReadBlocks(text, PemLabel, lists.AddAll) is [var line, ..])
         {
             throw new CryptographicException(
-                "the file contains no certificate revocation list in PEM or DER format; PEM in UTF-16 needs a byte order mark", error);
+                $"line {line} begins a block that is damaged, or in another encoding than the rest; copy that list again, and join only "
+                + "files of one format");
         }
 
         return lists._isRead ? lists : throw new CryptographicException($"the file contains no PEM block with the label {PemLabel}");
@@ -68,9 +44,31 @@ internal sealed class RevocationLists
 
     public bool Contains(CertificateId certificate) => _revoked.Contains(certificate);
 
-    private void Add(ReadOnlyMemory<byte> encoded)
+    private void AddAll(byte[] encoded)
     {
-        var list = new AsnReader(encoded, AsnEncodingRules.DER).ReadSequence().ReadSequence();
+        var rest = new ReadOnlyMemory<byte>(encoded);
+        try
+        {
+            while (!rest.IsEmpty)
+            {
+                var reader = new AsnReader(rest, AsnEncodingRules.DER);
+                var length = reader.PeekEncodedValue().Length;
+                Add(reader.ReadSequence().ReadSequence());
+
+                // Some tools end a binary file like a line or a string.
+                rest = rest[length..].TrimStart("\r\n\0"u8);
+            }
+        }
+        catch (AsnContentException error)
+        {
+            throw new CryptographicException(
+                $"no complete revocation list in PEM or DER format begins at byte {encoded.Length - rest.Length}; copy that list again, "
+                + "and join only files of one format. PEM in UTF-16 needs a byte order mark", error);
+        }
+    }
+
+    private void Add(AsnReader list)
+    {
         if (list.PeekTag() == Asn1Tag.Integer)
         {
             list.ReadInteger(); // the version

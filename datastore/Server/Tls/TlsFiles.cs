@@ -27,6 +27,9 @@ internal sealed record TlsFiles(string CertificateFile, string KeyFile, string T
     /// <summary>Whether callers may omit the certificate for which the listener asks.</summary>
     public bool IsCertificateOptional { get; init; }
 
+    /// <summary>Whether removing a CA ends the open connections that rely on it. For peers, a wrong file would cost the quorum.</summary>
+    public bool ClosesUntrusted { get; init; }
+
     public bool IsEnabled => CertificateFile.Length > 0;
 
     /// <summary>Whether the listener asks for certificates and verifies them. As in etcd, a trusted CA file implies this.</summary>

@@ -36,7 +36,7 @@ internal sealed class CallTracer : IDisposable
         var instance = settings.InstanceId.Length > 0 ? settings.InstanceId : options.Name;
         try
         {
-            var collector = new Collector(settings.Address, Environment.GetEnvironmentVariable);
+            var collector = new Collector(settings.Address, Environment.GetEnvironmentVariable, logger);
             _provider = Sdk.CreateTracerProviderBuilder()
                 .AddSource(_source.Name)
                 .ConfigureResource(

@@ -24,7 +24,7 @@ internal sealed class Collector
 
     /// <exception cref="SettingException">The headers are invalid.</exception>
     /// <exception cref="CertificateException">A certificate file cannot be used.</exception>
-    public Collector(Uri address, Func<string, string?> environment)
+    public Collector(Uri address, Func<string, string?> environment, ILogger logger)
     {
         _environment = environment;
         Headers = ParseHeaders(Select("HEADERS"));
@@ -32,9 +32,9 @@ internal sealed class Collector
 
         var authorityFile = Read(Select("CERTIFICATE"));
         if (authorityFile is not null)
-            new TrustedAuthorities(PemFiles.ReadCertificates(authorityFile), authorityFile).ApplyTo(_tls);
+            new TrustedAuthorities(PemFiles.ReadCertificates(authorityFile, logger), authorityFile).ApplyTo(_tls);
 
-        _tls.ClientCertificateContext = ReadPair(ForTraces) ?? ReadPair(General);
+        _tls.ClientCertificateContext = ReadPair(ForTraces, logger) ?? ReadPair(General, logger);
         Address = authorityFile is null && _tls.ClientCertificateContext is null
             ? address
             : new UriBuilder(address) { Scheme = Uri.UriSchemeHttps, Port = address.Port }.Uri;
@@ -65,9 +65,9 @@ internal sealed class Collector
 
     private string Select(string name) => (Read(ForTraces + name) is null ? General : ForTraces) + name;
 
-    private SslStreamCertificateContext? ReadPair(string prefix) =>
+    private SslStreamCertificateContext? ReadPair(string prefix, ILogger logger) =>
         Read(prefix + "CLIENT_CERTIFICATE") is { } certificate && Read(prefix + "CLIENT_KEY") is { } key
-            ? PemFiles.ReadPair(certificate, key)
+            ? PemFiles.ReadPair(certificate, key, logger)
             : null;
 
     private Dictionary<string, string> ParseHeaders(string variable)

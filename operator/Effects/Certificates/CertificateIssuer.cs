@@ -103,6 +103,7 @@ internal sealed class CertificateIssuer(IKubernetesClient kubernetes, SecretStor
                 Put(secret, ("tls.crt", Text(secret, "next.crt")), ("tls.key", Text(secret, "next.key")));
                 secret.Data.Remove("next.crt");
                 secret.Data.Remove("next.key");
+                SetTime(secret, SecretReader.CertificateChangedAt);
                 return true;
 
             case CertificateTask.DropOldAuthorities drop:

@@ -53,16 +53,10 @@ internal static class SecretReader
     {
         if (secret.Data is null || !secret.Data.TryGetValue(key, out var pem))
             return [];
-        try
-        {
-            var certificates = new X509Certificate2Collection();
-            certificates.ImportFromPem(PemText.Decode(pem));
-            return [.. certificates];
-        }
-        catch (CryptographicException)
-        {
-            return [];
-        }
+
+        // In a chain, the position of a certificate has a meaning.
+        var certificates = PemCertificates.Parse(PemText.Decode(pem));
+        return certificates.Damage is null || key == "ca.crt" ? [.. certificates.All] : [];
     }
 
     private static CertificateView? View(V1Secret secret, string key)

@@ -3,7 +3,6 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Raft.Client.Connections;
 
 namespace Raft.Operator.Effects.Members;
@@ -28,8 +27,6 @@ internal sealed record CredentialSecrets(IDictionary<string, byte[]>? Client, ID
 /// <param name="Certificate">Null for a client that logs in with only a password.</param>
 internal sealed record TlsCredentials(SslStreamCertificateContext? Certificate, X509Certificate2Collection Authorities)
 {
-    private const string EndOfCertificate = "-----END CERTIFICATE-----";
-
     public TrustedAuthorities Trust => new(Authorities, "ca.crt");
 
     /// <summary>Parses the data of a Secret. Returns null if <paramref name="data"/> is null, which means that TLS is disabled.</summary>
@@ -38,12 +35,11 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? Certificate, 
     {
         if (data is null)
             return null;
-        var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPem(PemText.Decode(data["ca.crt"]));
+        var authorities = PemCertificates.Parse(PemText.Decode(data["ca.crt"])).All;
         if (!data.TryGetValue("tls.crt", out var chainBytes))
             return new(null, authorities);
 
-        var chain = Encoding.UTF8.GetString(chainBytes);
+        var chain = PemText.Decode(chainBytes);
         var certificate = X509Certificate2.CreateFromPem(chain, PemText.Decode(data["tls.key"]));
         // Windows and macOS cannot use an ephemeral key loaded from PEM for TLS. Work around this with a (slow) PKCS#12 round trip.
         if (!OperatingSystem.IsLinux())
@@ -52,8 +48,8 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? Certificate, 
             certificate = X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null);
         }
 
-        var intermediates = new X509Certificate2Collection();
-        intermediates.ImportFromPem(chain.AsSpan(chain.IndexOf(EndOfCertificate, StringComparison.Ordinal) + EndOfCertificate.Length));
+        var intermediates = PemCertificates.Parse(chain).All;
+        intermediates.RemoveAt(0);
         return new TlsCredentials(SslStreamCertificateContext.Create(certificate, intermediates, offline: true), authorities);
     }
 

@@ -33,7 +33,7 @@ internal sealed record SecretView
     /// <summary>When <see cref="Trusted"/> last changed.</summary>
     public DateTimeOffset? TrustChangedAt { get; init; }
 
-    /// <summary>When <see cref="Certificate"/> last changed.</summary>
+    /// <summary>When <see cref="Certificate"/> last changed. For a CA, only a planned rotation sets it.</summary>
     public DateTimeOffset? CertificateChangedAt { get; init; }
 
     /// <summary>Why the Secret cannot be used as a CA. Set only for Secrets that are annotated for adoption.</summary>

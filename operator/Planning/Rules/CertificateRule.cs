@@ -27,7 +27,11 @@ internal static class CertificateRule
     private static readonly TimeSpan PropagationTime = TimeSpan.FromMinutes(5);
 
     /// <summary>A CA and the certificates that it signs. Holders of these certificates trust only this CA.</summary>
-    private sealed record TrustDomain(string Authority, string CommonName, ImmutableArray<CertificateTask.IssueLeaf> Leaves);
+    private sealed record TrustDomain(string Authority, string CommonName, ImmutableArray<CertificateTask.IssueLeaf> Leaves)
+    {
+        /// <summary>How long the previous CA stays trusted after a planned rotation. A lost CA goes as soon as possible.</summary>
+        public TimeSpan Overlap { get; init; }
+    }
 
     public static Step? Decide(ClusterView view)
     {
@@ -120,7 +124,8 @@ internal static class CertificateRule
 
         if (authority.Trusted.Any(digest => digest != signing.Digest))
         {
-            return HasPropagated(view, domain, secret => secret.CertificateChangedAt)
+            var overlaps = view.Now - authority.CertificateChangedAt < domain.Overlap;
+            return !overlaps && HasPropagated(view, domain, secret => secret.CertificateChangedAt)
                 ? new(
                     $"no member uses a certificate signed by the previous CA in {domain.Authority}",
                     new CertificateTask.DropOldAuthorities(domain.Authority, signing.Digest))
@@ -145,7 +150,11 @@ internal static class CertificateRule
         yield return new TrustDomain(
             names.Authority,
             $"{name}.{@namespace} authority",
-            [Leaf(names.Server, names.Authority, CertificateNames.ServerSubjects(cluster)), Leaf(names.Client, names.Authority, [])]);
+            [Leaf(names.Server, names.Authority, CertificateNames.ServerSubjects(cluster)), Leaf(names.Client, names.Authority, [])])
+        {
+            // Removing a CA ends its clients' connections. So it stays until their certificates have expired, but not until it has.
+            Overlap = TimeSpan.FromDays(Math.Min(cluster.Spec.Tls.CertificateDays, cluster.Spec.Tls.AuthorityDays / 4.0)),
+        };
         yield return new TrustDomain(
             names.PeerAuthority,
             $"{name}.{@namespace} peer authority",

@@ -41,6 +41,15 @@ public sealed class TestAuthority : IDisposable
     /// <summary>Writes a client certificate without a common name, which therefore names no user.</summary>
     public void IssueAnonymous(string folder, string name) => Issue(folder, name, $"O={name}", [ClientUsage], []);
 
+    /// <summary>Returns another certificate of this root CA, with the same name and key.</summary>
+    public string RenewAsPem()
+    {
+        var request = new CertificateRequest(Certificate.SubjectName, _key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        using var renewed = request.CreateSelfSigned(Certificate.NotBefore, Certificate.NotAfter.AddDays(1));
+        return renewed.ExportCertificatePem();
+    }
+
     public void Dispose()
     {
         Certificate.Dispose();

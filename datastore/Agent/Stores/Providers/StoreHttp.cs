@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Raft.Client.Connections;
 
 namespace Raft.Agent.Stores.Providers;
@@ -42,18 +40,19 @@ internal static class StoreHttp
 
     private static TrustedAuthorities LoadAuthorities(string file)
     {
-        var trusted = new X509Certificate2Collection();
+        PemCertificates trusted;
         try
         {
-            trusted.ImportFromPem(PemText.Read(file));
+            trusted = PemCertificates.Read(file);
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             throw new ObjectStoreException(StoreFailure.InvalidSettings, $"cannot read the CA file {file}: {exception.Message}", exception);
         }
 
-        return trusted.Count > 0
-            ? new(trusted, file)
-            : throw new ObjectStoreException(StoreFailure.InvalidSettings, $"the CA file {file} contains no certificate in PEM format");
+        return trusted.All.Count > 0
+            ? new(trusted.All, trusted.Annotate(file))
+            : throw new ObjectStoreException(
+                StoreFailure.InvalidSettings, trusted.Annotate($"the CA file {file} contains no certificate in PEM format"));
     }
 }

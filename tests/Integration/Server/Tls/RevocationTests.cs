@@ -10,7 +10,7 @@ using Raft.Server.Tests.Auditing;
 
 namespace Raft.Server.Tests.Tls;
 
-/// <summary>Tests the effect of a new revocation list on open connections.</summary>
+/// <summary>Tests the effect of a new revocation list or CA file on open connections.</summary>
 public sealed class RevocationTests : IDisposable
 {
     private static readonly ByteString Key = ByteString.CopyFromUtf8("key");
@@ -63,6 +63,58 @@ public sealed class RevocationTests : IDisposable
             Assert.Equal("denial alice 127.0.0.1", $"{line["audit"]} {line["certificate"]} {line["address"]}");
             Assert.EndsWith("as revoked", (string?)line["error"], StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public async Task Removing_a_CA_ends_the_connections_of_its_clients_but_not_those_of_a_renewed_CA()
+    {
+        using TestAuthority removed = new("team"), namesake = new("team");
+        var trusted = _tls.GetPath("trusted.crt");
+        _tls.Authority.Issue(Folder, "kept");
+        removed.Issue(Folder, "removed");
+        File.WriteAllLines(trusted, [_tls.Authority.Certificate.ExportCertificatePem(), removed.Certificate.ExportCertificatePem()]);
+        await using var cluster = await LocalCluster.StartAsync(
+            size: 1, [.. _tls.Options, .. _log.Options("administration"), $"--trusted-ca-file={trusted}"]);
+        using GrpcChannel former = Connect(cluster, "removed"), other = Connect(cluster, "kept");
+        using var watch = await WatchAsync(former);
+        using var kept = await WatchAsync(other);
+
+        File.WriteAllLines(trusted, [_tls.Authority.RenewAsPem(), namesake.Certificate.ExportCertificatePem()]);
+
+        var line = await _log.AwaitAsync("TLS/Close", line => (string?)line["certificate"] == "removed");
+        await new KV.KVClient(other).PutAsync(new() { Key = Key });
+        await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext(Stop));
+        Assert.True(await kept.ResponseStream.MoveNext(Stop));
+        Assert.StartsWith("its CA was removed", (string?)line["error"], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Removing_a_CA_fails_no_call_of_a_client_that_has_its_new_certificate_and_ends_no_peer_connection()
+    {
+        using var next = new TestAuthority("next");
+        _tls.Authority.Issue(Folder, "client");
+        next.Issue(Folder, "renewed");
+        File.WriteAllLines(_tls.AuthorityFile, [_tls.Authority.Certificate.ExportCertificatePem(), next.Certificate.ExportCertificatePem()]);
+        await using var cluster = await LocalCluster.StartAsync(size: 3, [.. _tls.Options, $"--trusted-ca-file={_tls.AuthorityFile}"]);
+        var (name, presented) = ("client", "");
+        var handler = new SocketsHttpHandler { SslOptions = new() { CertificateChainPolicy = TlsFolder.Trust(_tls.Authority) } };
+        handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => Load(presented = name);
+        using var channel = GrpcChannel.ForAddress(cluster.Members[0].ClientUrl, new() { HttpHandler = handler, DisposeHttpClient = true });
+        var keys = new KV.KVClient(channel);
+        await keys.PutAsync(new() { Key = Key });
+
+        name = "renewed";
+        File.WriteAllText(_tls.AuthorityFile, next.Certificate.ExportCertificatePem());
+
+        var end = DateTime.MaxValue;
+        await Until.TrueAsync("the client has moved, and the old connections would have ended", async () =>
+        {
+            await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => keys.PutAsync(new() { Key = Key }).ResponseAsync));
+            if (presented == "renewed" && end == DateTime.MaxValue)
+                end = DateTime.UtcNow.AddSeconds(5);
+            return DateTime.UtcNow > end;
+        });
+        Assert.All(cluster.Members, member => Assert.DoesNotContain("its CA was removed", member.Process!.Output));
     }
 
     [Fact]

@@ -28,6 +28,6 @@ public sealed class AcceptedChainsTests
             use(leaf.Certificate);
             use(root.Certificate);
             return verdict;
-        });
+        }, chain: []);
     }
 }

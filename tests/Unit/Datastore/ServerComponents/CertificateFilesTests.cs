@@ -6,6 +6,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Processes;
@@ -126,6 +127,56 @@ public sealed class CertificateFilesTests : IDisposable
         Assert.Contains(nameof(LogMessages.CertificateNotReloaded), log.Events);
     }
 
+    [Theory]
+    [InlineData("der", "der")]
+    [InlineData("der with a line end", "der with a line end")]
+    [InlineData("pem without a line end", "pem")]
+    [InlineData("pem without a line end", "pem after text")]
+    [InlineData("pem from Windows", "pem from Windows")]
+    [InlineData("utf-16", "utf-16")]
+    public async Task Joined_revocation_lists_are_read_whole(string first, string second)
+    {
+        var files = new CertificateFiles(JoinLists(first, second), NullLogger.Instance);
+
+        Assert.False(await AcceptsAsync(files, "alice"));
+        Assert.False(await AcceptsAsync(files, "bob"));
+        Assert.True(await AcceptsAsync(files, "server"));
+    }
+
+    [Theory]
+    [InlineData("der", "cut der", "at byte [1-9]")]
+    [InlineData("der", "pem", "line [1-9]")]
+    [InlineData("pem", "der", "line [5-9]")]
+    [InlineData("pem", "cut pem", "line [5-9]")]
+    [InlineData("cut pem", "pem", "line 1 ")]
+    [InlineData("pem", "pem without its last dash", "line [5-9]")]
+    [InlineData("pem", "pem of a cut list", "line [5-9]")]
+    [InlineData("pem", "utf-16", "line [5-9]")]
+    [InlineData("utf-16", "pem", "line [5-9]")]
+    public void A_damaged_revocation_list_is_refused_with_its_place(string first, string second, string place)
+    {
+        var error = Assert.Throws<CertificateException>(() => new CertificateFiles(JoinLists(first, second), NullLogger.Instance));
+
+        Assert.Matches(place, error.Message);
+    }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("\r\n# ----- the second CA -----\r\nsubject=CN = other\r\n", false)]
+    [InlineData("\n-----BEGIN CERTIFICATE-----\nMIIB\n", true)]
+    [InlineData("\n-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", true)]
+    public async Task Joined_CAs_are_read_whole_and_a_damaged_block_only_warns(string between, bool warns)
+    {
+        var log = new EventLog();
+        File.WriteAllText(GetPath("ca.crt"), _authority.Certificate.ExportCertificatePem() + between + _other.Certificate.ExportCertificatePem());
+
+        var files = new CertificateFiles(Files, log);
+
+        Assert.True(await AcceptsAsync(files, "alice"));
+        Assert.True(await AcceptsAsync(files, "stranger"));
+        Assert.Equal(warns, log.Events.Contains(nameof(LogMessages.CertificateSkipped)));
+    }
+
     [Fact]
     public async Task Loads_DER_encoded_CRLs_and_files_with_several_CRLs()
     {
@@ -220,6 +271,37 @@ public sealed class CertificateFilesTests : IDisposable
         }
 
         return list.Build(authority.Certificate, 1, DateTimeOffset.UtcNow.AddDays(1), HashAlgorithmName.SHA256);
+    }
+
+    /// <summary>Joins a list that revokes Alice with one that revokes Bob.</summary>
+    private TlsFiles JoinLists(string first, string second)
+    {
+        File.WriteAllBytes(GetPath("revoked.crl"), [.. Save("alice", first), .. Save("bob", second)]);
+        return Files with { RevocationListFile = GetPath("revoked.crl") };
+
+        byte[] Save(string name, string form)
+        {
+            var list = List(_authority, Load(name).SerialNumberBytes.ToArray());
+            var pem = Pem(list) + "\n";
+            return form switch
+            {
+                "der" => list,
+                "der with a line end" => [.. list, .. "\r\n"u8],
+                "cut der" => list[..^10],
+                "utf-16" => Encoding.Unicode.GetBytes("\uFEFF" + pem),
+                _ => Encoding.UTF8.GetBytes(form switch
+                {
+                    "pem" => pem,
+                    "pem without a line end" => pem[..^1],
+                    "pem without its last dash" => pem[..^2],
+                    "pem after text" => "Certificate Revocation List (CRL):\n    Version 2 (0x1)\n" + pem,
+                    "pem from Windows" => "\uFEFF" + pem.ReplaceLineEndings("\r\n"),
+                    "cut pem" => pem[..100] + "\n",
+                    "pem of a cut list" => Pem(list[..^10]),
+                    _ => throw new ArgumentException(form),
+                }),
+            };
+        }
     }
 
     private void Revoke(string name) =>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.Net;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Server.Options;
 using Raft.Server.Tracing;
@@ -61,7 +62,8 @@ public sealed class CollectorTests
     }
 
     private static Collector Create(params (string Name, string Value)[] variables) => new(
-        new("http://localhost:4317"), name => variables.FirstOrDefault(each => name == $"OTEL_EXPORTER_OTLP_{each.Name}").Value);
+        new("http://localhost:4317"), name => variables.FirstOrDefault(each => name == $"OTEL_EXPORTER_OTLP_{each.Name}").Value,
+        NullLogger.Instance);
 
     private sealed class EchoedStatus : HttpMessageHandler
     {

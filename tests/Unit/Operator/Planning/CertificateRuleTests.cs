@@ -92,6 +92,11 @@ public sealed class CertificateRuleTests
         StartReplacementOfAuthorities();
         Run(TimeSpan.FromHours(1));
 
+        // An application can still be connected with a certificate of the previous CA.
+        AssertTrustsOnlyItsAuthority(Peers);
+        Run(TimeSpan.FromDays(89));
+        Assert.Contains(before[Clients.Authority].Certificate!.Digest, _secrets["store-server-tls"].Trusted);
+        Run(TimeSpan.FromDays(2));
         foreach (var domain in (TrustDomain[])[Clients, Peers])
         {
             Assert.NotEqual(before[domain.Authority].Certificate!.Digest, _secrets[domain.Authority].Certificate!.Digest);
@@ -212,7 +217,8 @@ public sealed class CertificateRuleTests
                 NextAuthority = NewCertificate($"authority-{_tasks}", null, add.Lifetime),
                 Trusted = secret.Trusted.Add($"authority-{_tasks}"),
             },
-            CertificateTask.SwitchAuthority => secret with { Certificate = secret.NextAuthority, NextAuthority = null },
+            CertificateTask.SwitchAuthority =>
+                secret with { Certificate = secret.NextAuthority, NextAuthority = null, CertificateChangedAt = _builder.Now },
             CertificateTask.DropOldAuthorities drop => secret with { Trusted = [drop.KeepDigest] },
             CertificateTask.UpdateTrust trust => secret with { Trusted = _secrets[trust.Authority].Trusted, TrustChangedAt = _builder.Now },
             CertificateTask.IssueLeaf leaf => IssueLeaf(secret, leaf),

@@ -2,8 +2,8 @@
 
 namespace Raft.Server.Tls;
 
-/// <summary>Applies new revocation lists to the open connections.</summary>
-internal sealed class RevocationCheck(CertificateFiles[] certificates, TimeProvider time) : IHostedService, IDisposable
+/// <summary>Applies new revocation lists and CA files to the open connections.</summary>
+internal sealed class OpenConnectionCheck(CertificateFiles[] certificates, TimeProvider time) : IHostedService, IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -11,7 +11,7 @@ internal sealed class RevocationCheck(CertificateFiles[] certificates, TimeProvi
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _timer = time.CreateTimer(_ => Array.ForEach(certificates, static files => files.CloseRevoked()), state: null, Interval, Interval);
+        _timer = time.CreateTimer(_ => Array.ForEach(certificates, static files => files.CloseRefused()), state: null, Interval, Interval);
         return Task.CompletedTask;
     }
 
