@@ -91,6 +91,9 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Whether the directory belongs to a member. Does not open it.</summary>
     public static bool IsInitialized(string path) => File.Exists(System.IO.Path.Combine(path, IdentityFile.Name));
 
+    /// <summary>Returns when an initialized directory got its identity, or its present cluster version. Does not open it.</summary>
+    public static DateTime GetIdentityTime(string path) => File.GetLastWriteTimeUtc(System.IO.Path.Combine(path, IdentityFile.Name));
+
     /// <summary>Whether a restore into the directory has started, but not stored all of its data.</summary>
     public static bool HasUnfinishedRestore(string path) =>
         System.IO.Path.Combine(path, DirectoryReplacement.Name) is var location && Directory.Exists(location) && !IsInitialized(location);

@@ -17,6 +17,9 @@ internal static class ExistingData
         if (DataDirectory.IsInitialized(directory) && IsOfEtcd(directory))
             throw ExplainMixture(options, directory);
 
+        if (DataDirectory.IsInitialized(directory) && FindLaterRestore(options, directory) is { } restored)
+            throw ExplainLaterRestore(options, Path.GetFullPath(restored), directory);
+
         // A directory that this process may not enter seems to be empty. Opening it reports the real cause.
         if (DataDirectory.IsInitialized(directory) || DeniedFile.Find(directory)?.Path == directory)
             return;
@@ -45,6 +48,20 @@ internal static class ExistingData
     }
 
     private static bool IsOfEtcd(string directory) => Directory.Exists(Path.Combine(directory, "member"));
+
+    /// <summary>Without <c>--data-dir</c>, etcdutl restores into etcd's default directory, which is not this member's.</summary>
+    /// <remarks>etcd changes the folder <c>member</c> only when it creates it, so one that ran until a migration counts as older.</remarks>
+    private static string? FindLaterRestore(ServerOptions options, string directory) =>
+        options.DataDirectory == $"{options.Name}.raft" && options.EtcdDataDirectory is { } ofEtcd && IsOfEtcd(ofEtcd)
+        && Directory.GetLastWriteTimeUtc(Path.Combine(ofEtcd, "member")) > DataDirectory.GetIdentityTime(directory)
+            ? ofEtcd
+            : null;
+
+    private static CannotStartException ExplainLaterRestore(ServerOptions options, string restored, string directory) => new(
+        $"'{restored}' contains data of etcd that was restored after this member's directory '{directory}' was created. Nothing was "
+        + $"changed. To use etcd's data, move '{directory}' away, run `{DescribeConversion(options, restored, directory)}`, and start "
+        + "again. For several members, restore the original snapshot file on each of them instead. To keep this member's data, move "
+        + $"'{restored}' away.");
 
     private static CannotStartException Explain(ServerOptions options, string source, string target) => new(
         $"'{source}' contains data of etcd, which must be converted. Nothing was changed. If etcd had one member and was stopped "

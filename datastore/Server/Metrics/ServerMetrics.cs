@@ -80,7 +80,7 @@ internal sealed class ServerMetrics
             static member => member.Rewrites.SizeBytes.InUse);
         Gauge("etcd_server_quota_backend_bytes", "Store size that triggers the NOSPACE alarm.", _ => _options.QuotaBackendBytes);
         Gauge(
-            "raft_server_quota_used_bytes", "Size of the store. With --quota-compaction, size of its keys without their history.",
+            "raft_server_quota_used_bytes", "Size of the store. With quota compaction, size of its keys without their history.",
             static member => member.Space.QuotaUsedBytes);
         Counter("etcd_mvcc_range_total", "Range reads executed by this member.", static member => member.Node.Store.Operations.Ranges);
         Counter("etcd_debugging_mvcc_range_total", "Equals etcd_mvcc_range_total.", static member => member.Node.Store.Operations.Ranges);

@@ -24,6 +24,8 @@ internal sealed record AutoCompactionSettings(AutoCompactionMode Mode, TimeSpan 
     /// <summary>Minimum retention period. With a shorter period, the leader would compact the store continuously.</summary>
     private static readonly TimeSpan PeriodMin = TimeSpan.FromSeconds(1);
 
+    public bool HasRetention => Period > TimeSpan.Zero || Revisions > 0;
+
     /// <summary>
     /// Parses the retention as etcd does: a number means hours or revisions, depending on the mode. Any other value is parsed as a
     /// duration.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Globalization;
+
 namespace Raft.Server.Options;
 
 /// <summary>Refuses to create a data directory whose name was misread. The member would start empty, without its data.</summary>
@@ -23,8 +25,22 @@ internal static class DirectoryName
             || path.Contains("$(", StringComparison.Ordinal)
             || path.Contains(" #", StringComparison.Ordinal)
             || (path.Contains('\\', StringComparison.Ordinal) && !OperatingSystem.IsWindows());
-        return isForShell
-            ? "only a shell interprets ~, $, # and \\. Write the full path in --data-dir, with a space before a final \\"
+        var missing = GetMissingPart(path);
+        if (isForShell || missing.Contains('$', StringComparison.Ordinal) || missing.Contains('`', StringComparison.Ordinal))
+            return "only a shell interprets ~, $, `, # and \\. Write the full path in --data-dir, with a space before a final \\";
+        if (missing.Contains('%', StringComparison.Ordinal) || missing.Contains("{{", StringComparison.Ordinal))
+            return "its name has % or {{, as a template that was not filled in does. Write the full path in --data-dir";
+        return missing is [.., var last] && (char.IsWhiteSpace(last) || char.GetUnicodeCategory(last) == UnicodeCategory.Format)
+            ? "its name ends with a space or an invisible character. Remove that"
             : null;
+    }
+
+    /// <summary>Returns the end of the path that the member would create. Any name is right for a directory that exists.</summary>
+    private static string GetMissingPart(string path)
+    {
+        var existing = path;
+        while (existing is [_, ..] && !Directory.Exists(existing))
+            existing = Path.GetDirectoryName(existing);
+        return path[(existing?.Length ?? 0)..].TrimEnd('/');
     }
 }

@@ -161,9 +161,13 @@ internal static class SettingList
             + "revisions. 0 disables automatic compaction.",
             (o, v) => o with { AutoCompaction = o.AutoCompaction.WithRetention(v) }),
         new(
-            "quota-compaction", "false",
-            "Compact the oldest history when the store nears its quota or the size of its volume, so that history alone stops no writes.",
-            (o, v) => o with { CompactsForQuota = Flag(v) }),
+            "quota-compaction", "",
+            "Compact the oldest history when the store nears its quota or the size of its volume, so that history alone stops no writes. "
+            + "Default: true if --auto-compaction-retention is above 0.",
+            (o, v) => o with { CompactsForQuota = v is "" ? o.AutoCompaction.HasRetention : Flag(v) })
+        {
+            IsBoolean = true,
+        },
         new(
             "watch-progress-notify-interval", "10m",
             "Interval between progress notifications for watchers that request them, such as 5s or 10m.",

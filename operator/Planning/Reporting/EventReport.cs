@@ -44,7 +44,7 @@ internal static class EventReport
             yield return new ClusterEvent(
                 true, "HistoryCompacted",
                 "the store was nearly full, so its oldest history was compacted. A standby that lags behind it must be created again. "
-                + "To choose how much history to keep, set spec.compaction");
+                + "To keep more, raise the quota; to keep less, set spec.compaction");
         }
 
 

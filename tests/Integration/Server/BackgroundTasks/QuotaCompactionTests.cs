@@ -26,6 +26,21 @@ public sealed class QuotaCompactionTests
         Assert.Equal(StatusCode.OutOfRange, oldest.StatusCode);
     }
 
+    [Theory]
+    [InlineData("--auto-compaction-retention=1h", true)]
+    [InlineData("--auto-compaction-mode=revision --auto-compaction-retention=100000", true)]
+    [InlineData("--auto-compaction-retention=1h --quota-compaction=false", false)]
+    [InlineData("--auto-compaction-retention=0", false)]
+    public async Task A_retention_yields_to_a_full_store_unless_that_is_turned_off(string flags, bool yields)
+    {
+        await using var cluster = await LocalCluster.StartAsync(1, [$"--quota-backend-bytes={QuotaBytes}", .. flags.Split(' ')]);
+        var keys = new KV.KVClient(cluster.GetChannel(cluster.Members[0]));
+
+        var error = await Record.ExceptionAsync(() => PutAsync(keys, 3 * ValuesPerQuota, distinctKeys: 10));
+
+        Assert.Equal(yields ? null : "etcdserver: mvcc: database space exceeded", error is RpcException rpc ? rpc.Status.Detail : error?.Message);
+    }
+
     [Fact]
     public async Task Keys_beyond_the_quota_still_raise_the_alarm()
     {

@@ -59,6 +59,37 @@ public sealed class EtcdLauncherTests : IDisposable
     }
 
     [Fact]
+    public async Task A_member_does_not_serve_its_old_data_after_a_restore_into_the_default_directory_of_etcd()
+    {
+        await StartAndStopAsync("");
+        var ofEtcd = Directory.CreateDirectory($"{_folder}/default.etcd/member");
+
+        await using var refused = Shell($"exec \"$0\" {AnyPorts}");
+
+        Assert.Equal(ServerCommand.Failed, await refused.WaitForExitAsync());
+        Assert.Contains("default.etcd' contains data of etcd that was restored after", refused.Output);
+        await StartAndStopAsync("--data-dir=$PWD/default.raft");
+        ofEtcd.LastWriteTimeUtc = DateTime.UtcNow.AddDays(-1);
+        await StartAndStopAsync("");
+
+        async Task StartAndStopAsync(string flag)
+        {
+            await using var member = Shell($"exec \"$0\" {AnyPorts} {flag}");
+            await Until.TrueAsync("the member is ready", () => member.Output.Contains("ready to serve", StringComparison.Ordinal));
+            await member.TerminateAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_data_directory_is_created_in_an_existing_folder_with_any_name()
+    {
+        await using var member = Shell($"mkdir '100%$' && exec \"$0\" {AnyPorts} '--data-dir=100%$/data'");
+
+        await Until.TrueAsync("the member is ready", () => member.Output.Contains("ready to serve", StringComparison.Ordinal));
+        Assert.True(Directory.Exists($"{_folder}/100%$/data/store"));
+    }
+
+    [Fact]
     [Trait("Needs", "programs")]
     public async Task The_printed_command_converts_the_directory_of_etcd()
     {

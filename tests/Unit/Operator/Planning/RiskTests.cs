@@ -72,7 +72,7 @@ public sealed class RiskTests
     }
 
     [Fact]
-    public void Members_compact_for_their_quota_unless_the_user_has_chosen()
+    public void The_template_asks_for_quota_compaction_only_if_the_user_has_not_chosen()
     {
         Assert.True(CompactsForQuota(_ => { }));
         Assert.False(CompactsForQuota(spec => spec.Compaction = new() { KeepAll = true }));
