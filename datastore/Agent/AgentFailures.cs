@@ -28,7 +28,10 @@ internal static class AgentFailures
 
     /// <summary>Whether the failure affects a single object only: the store is available, and other objects may be readable.</summary>
     public static bool IsUnreadableObject(this Exception error) =>
-        error.ToFailure() is { IsDamage: true } or { Reason: AgentFailureReason.KeyMissing or AgentFailureReason.VersionTooNew };
+        error.ToFailure() is { IsDamage: true }
+            or { Reason: AgentFailureReason.KeyMissing or AgentFailureReason.VersionTooNew or AgentFailureReason.ColdStorage };
+
+    public static bool IsColdStorage(this Exception error) => error.ToFailure().Reason == AgentFailureReason.ColdStorage;
 
     /// <summary>Truncates a failure message for use as a warning, so that the result still fits into a termination message.</summary>
     public static string ToWarning(this AgentFailure failure) => failure.Message[..Math.Min(failure.Message.Length, WarningLengthMax)];
@@ -44,6 +47,7 @@ internal static class AgentFailures
         StoreFailure.Full => AgentFailureReason.StoreFull,
         StoreFailure.InvalidSettings => AgentFailureReason.InvalidTask,
         StoreFailure.ObjectMissing => AgentFailureReason.BackupMissing,
+        StoreFailure.ColdStorage => AgentFailureReason.ColdStorage,
         StoreFailure.Damaged => AgentFailureReason.BackupDamaged,
         StoreFailure.KeyMissing => AgentFailureReason.KeyMissing,
         StoreFailure.VersionTooNew => AgentFailureReason.VersionTooNew,

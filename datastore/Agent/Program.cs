@@ -22,6 +22,7 @@ internal static class Program
         using var stopping = new CancellationTokenSource();
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, Stop); // .NET leaves it ignored under nohup
 
         return arguments.Length == 0 && Environment.GetEnvironmentVariable(AgentProtocol.TaskVariable) is { } json
             ? await RunTaskAsync(json, stopping.Token)

@@ -50,6 +50,12 @@ public enum AgentFailureReason
 
     /// <summary>A promotion was rejected or abandoned.</summary>
     PromotionFailed,
+
+    /// <summary>An object is in an archive tier of its bucket. It is intact, but must be retrieved first.</summary>
+    ColdStorage,
+
+    /// <summary>The source of a new mirror requires a login, and the user has not said whether the copy should.</summary>
+    AuthenticationUndecided,
 }
 
 /// <param name="Message">States the cause and the remedy, and names the affected object.</param>

@@ -39,7 +39,7 @@ public abstract record AgentTask : AgentMessage
 /// </summary>
 public sealed record ProbeTask(StoreSettings Store, string Namespace) : AgentTask
 {
-    /// <summary>The names of the namespace's clusters that are about to form, by their UIDs.</summary>
+    /// <summary>The names of the clusters that are about to form, by their UIDs. If set, only the namespace is listed.</summary>
     public IReadOnlyDictionary<string, string>? NewClusters { get; init; }
 }
 

@@ -15,7 +15,10 @@ public sealed record MemberAccess(IReadOnlyList<AgentEndpoint> Endpoints, string
 }
 
 /// <summary>The values of etcdctl's flags.</summary>
-public sealed record CommandCredentials(string? AuthorityFile, string? CertificateFile, string? KeyFile, (string, string)? User);
+public sealed record CommandCredentials(string? AuthorityFile, string? CertificateFile, string? KeyFile, (string, string)? User)
+{
+    public bool IsLoginTrimmed { get; init; }
+}
 
 /// <param name="Name">Name of the member, for results and messages.</param>
 /// <param name="Url">Scheme, host and port. With TLS, the member's certificate must be valid for the host.</param>

@@ -26,4 +26,7 @@ public sealed record MirrorTask(MemberAccess Source, MemberAccess Target) : Agen
 
     /// <summary>Whether the source stays in use, so that the cutover does not wait for its writers to stop.</summary>
     public bool IsCopy { get; init; }
+
+    /// <summary>Whether the user has yet to say if the target requires a login. A new mirror of a protected source then waits.</summary>
+    public bool? IsAuthenticationUndecided { get; init; }
 }

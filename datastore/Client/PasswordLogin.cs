@@ -26,6 +26,9 @@ public sealed class PasswordLogin(params Func<(string User, string Password)>[] 
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>Whether a byte order mark or a carriage return was removed from the credentials, which etcdctl would keep.</summary>
+    public bool IsTrimmed { get; init; }
+
     /// <summary>The credentials that the next login tries first.</summary>
     public (string User, string Password) Credentials => candidates[_current]();
 
@@ -90,12 +93,20 @@ public sealed class PasswordLogin(params Func<(string User, string Password)>[] 
             {
                 // The next candidate may have the current password.
             }
-            catch (RpcException error) when (error.IsDenied() && HasStrayCharacters(user, password))
+            catch (RpcException error) when (error.IsDenied() && FindRemedy(user, password) is { } remedy)
             {
-                const string Remedy = "quotes, spaces and line breaks around the user or the password count as part of it, so remove them";
-                throw new RpcException(new(error.StatusCode, $"{error.Status.Detail}; {Remedy}"), error.Trailers);
+                throw new RpcException(new(error.StatusCode, $"{error.Status.Detail}; {remedy}"), error.Trailers);
             }
         }
+    }
+
+    private string? FindRemedy(string user, string password)
+    {
+        if (HasStrayCharacters(user, password))
+            return "quotes, spaces and line breaks around the user or the password count as part of it, so remove them";
+        return IsTrimmed
+            ? "a carriage return or a byte order mark was removed from the login; if it belongs to the stored password, set one without it"
+            : null;
     }
 
     private sealed record Token(string Text, long IssuedAt);

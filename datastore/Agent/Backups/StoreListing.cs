@@ -53,7 +53,10 @@ internal static class StoreListing
     private static StoredCluster AddDetails(StoredCluster cluster, StoredHistory history)
     {
         var (_, catalog, archive) = history;
-        cluster = cluster with { Problem = catalog.Unreadable is [var unreadable, ..] ? unreadable.Failure.Reason : null };
+        var problems = catalog.Unreadable.Select(static backup => (AgentFailureReason?)backup.Failure.Reason);
+
+        // Old backups in cold storage are no problem.
+        cluster = cluster with { Problem = problems.FirstOrDefault(one => one != AgentFailureReason.ColdStorage || history.Newest is null) };
         if (history.Newest is not { } newest)
             return cluster;
 

@@ -57,10 +57,12 @@ internal static class StoreProbe
 
     private static async Task<StoreContents> ListAsync(BackupRepository repository, ProbeTask task, CancellationToken cancellationToken)
     {
+        // The other namespaces of a shared bucket can take minutes, for which no new cluster should wait.
+        var isPartial = task.NewClusters is not null;
         List<StoredCluster> clusters;
         try
         {
-            clusters = await StoreInventory.ListAsync(repository, prefix: "", cancellationToken);
+            clusters = await StoreInventory.ListAsync(repository, isPartial ? ObjectNames.GetPrefix(task.Namespace) : "", cancellationToken);
         }
         catch (Exception error) when (error.ToFailure().Reason == AgentFailureReason.AccessDenied)
         {

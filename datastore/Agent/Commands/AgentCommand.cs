@@ -50,7 +50,14 @@ internal static class AgentCommand
                 throw new FormatException(mistake.Message);
 
             var mistakes = VariableCheck.FindMistakes(root.Subcommands.Prepend(root).SelectMany(static one => one.Options), environment);
-            if (mistakes.Count > 0 && ChangesData(parsed))
+            var isRefused = mistakes.Count > 0 && ChangesData(parsed);
+            if (StoreFlags.FindEmptyKey(call) is { } emptyKey)
+            {
+                mistakes.Add(emptyKey);
+                isRefused |= parsed.CommandResult.Command.Name is "backup" or ArchiveCommand.Name;
+            }
+
+            if (isRefused)
                 throw new FormatException($"nothing was written or deleted: {string.Join(". Also, ", mistakes)}");
             mistakes.ForEach(one => terminal.Say($"warning: {one}."));
             foreach (var name in ProviderVariables.FindQuoted(environment))
@@ -67,11 +74,11 @@ internal static class AgentCommand
         }
     }
 
-    /// <summary>A restore only creates a new file, and must stay possible in an emergency.</summary>
+    /// <summary>A restore and a standby replace no data, and must stay possible in an emergency.</summary>
     private static bool ChangesData(ParseResult parsed) => parsed.CommandResult.Command.Name switch
     {
-        "list" or "restore" => false,
-        "rollback" or "promote" => !parsed.GetValue<bool>("--dry-run"),
+        "list" or "restore" or FollowCommand.Name or "promote" => false,
+        "rollback" => !parsed.GetValue<bool>("--dry-run"),
         _ => true,
     };
 

@@ -11,7 +11,7 @@ internal static class ArchiveCommand
 {
     public const string Name = "archive";
 
-    private static readonly Option<string> Delay =
+    private static readonly VariableOption Delay =
         CommandContext.Setting("max-delay", "The time within which a write reaches the store. Default: 10s.");
 
     private static readonly TimeSpan StatusInterval = TimeSpan.FromMilliseconds(250);

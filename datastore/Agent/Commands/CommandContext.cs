@@ -22,10 +22,10 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
 
     private const string DefaultNamespace = "default", DefaultName = "raft";
 
-    private static readonly Option<string> Cluster =
+    private static readonly VariableOption Cluster =
         Setting("cluster", "The cluster's folder in the store, as list prints it: NAME, GROUP/NAME or GROUP/NAME/ID.");
 
-    private static readonly Option<string> Scratch = Setting("scratch-dir", "Holds a copy of the data for a while. Default: /var/tmp.");
+    private static readonly VariableOption Scratch = Setting("scratch-dir", "Holds a copy of the data for a while. Default: /var/tmp.");
 
     private static readonly Option<string> Format =
         new Option<string>("--output", "-o", "--write-out", "-w") { Description = "The format of the result.", Recursive = true }
@@ -56,13 +56,15 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
     };
 
     /// <summary>Creates a flag for all commands that a variable can replace.</summary>
-    public static Option<string> Setting(string name, string description) =>
-        new($"--{name}") { Description = $"{description} Variable: {VariableOf(name)}.", Recursive = true };
+    public static VariableOption Setting(string name, string description) => new(name, VariablePrefix, description);
 
     public static MemberAccess ToAccess(ConnectionFlags flags) =>
         new([.. flags.Urls.Select(static url => new AgentEndpoint(url.Authority, url.AbsoluteUri))])
         {
-            Credentials = new(flags.Certificates.AuthorityFile, flags.Certificates.CertificateFile, flags.Certificates.KeyFile, flags.User),
+            Credentials = new(flags.Certificates.AuthorityFile, flags.Certificates.CertificateFile, flags.Certificates.KeyFile, flags.User)
+            {
+                IsLoginTrimmed = flags.IsLoginTrimmed,
+            },
         };
 
     public ConnectionFlags Get(ConnectionOptions flags) => flags.Read(parsed, environment);
@@ -80,7 +82,11 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
         return string.Join(' ', words.Select(ShellWord.Quote).Prepend("raft-agent"));
     }
 
-    public string? GetSetting(Option<string> flag) => Get(flag) is [_, ..] text ? text : Variable(VariableOf(flag.Name[2..]));
+    public string? GetSetting(VariableOption flag) => Get(flag) is [_, ..] text ? text : Variable(flag.Variable);
+
+    /// <summary>Whether the flag or its variable is given, but neither has a value.</summary>
+    public bool IsEmpty(VariableOption flag) =>
+        GetSetting(flag) is null && (Get(flag) ?? Variables.FindExact(environment, flag.Variable)) is not null;
 
     /// <summary>Returns null for an empty variable too.</summary>
     public string? Variable(string name) => Variables.Read(environment, name);
@@ -204,6 +210,4 @@ internal sealed class CommandContext(ParseResult parsed, Func<string, string?> e
             $"The store has backups of several clusters, the most recent first: {string.Join(", ", found)}. Compare them with "
             + "'raft-agent list', and select one with --cluster."),
     };
-
-    private static string VariableOf(string flag) => VariablePrefix + flag.ToUpperInvariant().Replace('-', '_');
 }

@@ -37,13 +37,26 @@ internal sealed class CommandOutput(TextWriter output, TextWriter error, bool lo
     public static string Adapt(string message) =>
         message.Replace("encryption.previousKeySecretRefs", "--encryption-key-file or --previous-key-files", StringComparison.Ordinal);
 
-    public void Write(string result) => WriteLine(output, result);
+    public void Write(string result)
+    {
+        lock (_lock)
+        {
+            EraseProgress();
+            output.WriteLine(result);
+        }
+    }
 
     public void WriteJson<T>(T result) => Write(JsonSerializer.Serialize(result, JsonOptions));
 
     /// <summary>A message can quote a store or a member, whose text must not control the terminal.</summary>
-    public void Say(string message) =>
-        WriteLine(error, string.Concat(message.Select(static c => char.IsControl(c) && c != '\n' ? ' ' : c)));
+    public void Say(string message)
+    {
+        lock (_lock)
+        {
+            EraseProgress();
+            TryShow(string.Concat(message.Select(static c => char.IsControl(c) && c != '\n' ? ' ' : c)) + error.NewLine);
+        }
+    }
 
     /// <summary>Waits for long work, and shows its progress on a terminal.</summary>
     public async Task<T> ShowProgressAsync<T>(Task<T> work, Func<string> describe)
@@ -53,7 +66,7 @@ internal sealed class CommandOutput(TextWriter output, TextWriter error, bool lo
         {
             lock (_lock)
             {
-                error.Write($"{EraseLine}{describe()} ({TimeProvider.System.GetElapsedTime(started).TotalSeconds:0} s)");
+                TryShow($"{EraseLine}{describe()} ({TimeProvider.System.GetElapsedTime(started).TotalSeconds:0} s)");
                 _showsProgress = true;
             }
         }
@@ -85,17 +98,20 @@ internal sealed class CommandOutput(TextWriter output, TextWriter error, bool lo
     {
         lock (_lock)
         {
-            error.Write(_showsProgress ? EraseLine : "");
+            TryShow(_showsProgress ? EraseLine : "");
             _showsProgress = false;
         }
     }
 
-    private void WriteLine(TextWriter writer, string text)
+    private void TryShow(string text)
     {
-        lock (_lock)
+        try
         {
-            EraseProgress();
-            writer.WriteLine(text);
+            error.Write(text);
+        }
+        catch (IOException)
+        {
+            // The terminal has hung up, and the command must still remove its copies of the data.
         }
     }
 }

@@ -41,7 +41,8 @@ internal static class FollowCommand
             throw new FormatException("--source-endpoints must name the source, and --endpoints the standby");
 
         // The standby has the users of its source.
-        var standby = call.Connection with { User = call.Connection.User ?? source.User };
+        var login = call.Connection.User is null ? source : call.Connection;
+        var standby = call.Connection with { User = login.User, IsLoginTrimmed = login.IsLoginTrimmed };
         var task = new FollowTask(CommandContext.ToAccess(source), CommandContext.ToAccess(standby));
         var peerPorts = peers.HasEndpoints ? CommandContext.ToAccess(peers) : new([]);
         if (!peers.HasEndpoints)

@@ -13,7 +13,7 @@ internal static class ListCommand
 {
     private static readonly Option<string> AgeMax = new("--max-age")
     {
-        Description = "Exit with 1 unless the most recent cluster has a verified backup that is younger than this, such as 26h.",
+        Description = "Exit with 1 if the most recent cluster's verified backup, or the end of its archive, is older than this, such as 26h.",
     };
 
     public static Command Create() => new("list", "Show the backups, and the times that can be restored.") { AgeMax };
@@ -38,9 +38,22 @@ internal static class ListCommand
         if (stored.CountBy(static one => (one.Cluster.Namespace, one.Cluster.Name)).Any(static name => name.Value > 1))
             paragraphs.Add("No retention applies to a history that has ended. To delete one, remove its folder.");
         call.Print(new { Clusters = clusters }, string.Join("\n\n", paragraphs));
-        if (ageMax is null || clusters.FirstOrDefault()?.LastVerifiedAgeSeconds <= ageMax.Value.TotalSeconds)
+        if (ageMax is null)
             return 0;
-        call.Output.Say($"error: No verified backup is younger than {call.Get(AgeMax)}. Check the runs of 'raft-agent backup'.");
+
+        if (!(clusters.FirstOrDefault()?.LastVerifiedAgeSeconds <= ageMax.Value.TotalSeconds))
+            return Fail(call, $"No verified backup is younger than {call.Get(AgeMax)}. Check the runs of 'raft-agent backup'.");
+
+        var archivedAt = histories[0].Archive.Chains.Max(static chain => chain.Head?.CompleteAt);
+        return DateTimeOffset.UtcNow - archivedAt > ageMax
+            ? Fail(call, $"The archive ends at {CommandOutput.Format(archivedAt)}. Check that 'raft-agent archive' is running. "
+                + $"If you have stopped it for good, delete {repository.Store.GetUri(ObjectNames.GetLogPrefix(histories[0].Folder))}.")
+            : 0;
+    }
+
+    private static int Fail(CommandContext call, string message)
+    {
+        call.Output.Say($"error: {message}");
         return AgentCommand.Declined;
     }
 

@@ -4,6 +4,7 @@ using System.CommandLine;
 using Amazon.Runtime.CredentialManagement;
 using Raft.Agent.Stores.Providers;
 using Raft.AgentApi;
+using Raft.Client.Commands;
 
 namespace Raft.Agent.Commands;
 
@@ -12,18 +13,23 @@ internal static class StoreFlags
 {
     private const string Forms = "a folder, s3://BUCKET/PATH, gs://BUCKET/PATH or azure://CONTAINER/PATH";
 
-    private static readonly Option<string> Store = CommandContext.Setting("store", $"The backups: {Forms}.");
-    private static readonly Option<string> Endpoint = CommandContext.Setting("store-endpoint", "URL of an S3 store or an Azure account.");
+    private static readonly VariableOption Store = CommandContext.Setting("store", $"The backups: {Forms}.");
+    private static readonly VariableOption Endpoint = CommandContext.Setting("store-endpoint", "URL of an S3 store or an Azure account.");
 
-    private static readonly Option<string> Authority =
+    private static readonly VariableOption Authority =
         CommandContext.Setting("store-cacert", "File with the CA certificates of the store.");
 
-    private static readonly Option<string> Key =
+    private static readonly VariableOption Key =
         CommandContext.Setting("encryption-key-file", "Encrypts the backups: openssl rand -hex 32.");
 
-    private static readonly Option<string> OldKeys = CommandContext.Setting("previous-key-files", "Comma-separated keys of older backups.");
+    private static readonly VariableOption OldKeys = CommandContext.Setting("previous-key-files", "Comma-separated keys of older backups.");
 
     public static IEnumerable<Option> All => [Store, Endpoint, Authority, Key, OldKeys];
+
+    /// <summary>A script or a template has probably lacked the value. Returns the cause and the remedy, or null.</summary>
+    public static string? FindEmptyKey(CommandContext call) => call.IsEmpty(Key)
+        ? $"{Key.Name} or {Key.Variable} is empty; name the key file or, for backups without encryption, remove that setting"
+        : null;
 
     /// <summary>Returns null if no store is given.</summary>
     public static StoreSettings? Read(CommandContext call)

@@ -2,7 +2,6 @@
 
 using System.CommandLine;
 using System.Globalization;
-using System.Security.Cryptography;
 using Raft.Agent.Layout;
 using Raft.Agent.Stores;
 using Raft.AgentApi;
@@ -13,12 +12,12 @@ namespace Raft.Agent.Commands;
 /// <summary>Takes a backup, verifies it, and then applies a retention. Any number of machines can do so at the same time.</summary>
 internal static class TakeBackupCommand
 {
-    private static readonly Option<string> Last = CommandContext.Setting("keep-last", "Keep this many of the newest backups.");
-    private static readonly Option<string> Daily = CommandContext.Setting("keep-daily", "Keep the newest backup of this many days.");
-    private static readonly Option<string> Weekly = CommandContext.Setting("keep-weekly", "Keep the newest backup of this many weeks.");
-    private static readonly Option<string> Monthly = CommandContext.Setting("keep-monthly", "Keep the newest backup of this many months.");
+    private static readonly VariableOption Last = CommandContext.Setting("keep-last", "Keep this many of the newest backups.");
+    private static readonly VariableOption Daily = CommandContext.Setting("keep-daily", "Keep the newest backup of this many days.");
+    private static readonly VariableOption Weekly = CommandContext.Setting("keep-weekly", "Keep the newest backup of this many weeks.");
+    private static readonly VariableOption Monthly = CommandContext.Setting("keep-monthly", "Keep the newest backup of this many months.");
 
-    private static readonly Option<string> Window =
+    private static readonly VariableOption Window =
         CommandContext.Setting("recovery-window-days", "Keep each time in these days restorable.");
 
     /// <summary>How long a command that has failed or was stopped may take to remove its hold.</summary>
@@ -42,7 +41,7 @@ internal static class TakeBackupCommand
         call.Print(new { Id = location.BackupId, result.Backup, result.Verification, result.Retention }, text);
         return VerifyCommand.ReportLogDamage(call, result.Verification!);
 
-        int Count(Option<string> flag) => call.GetSetting(flag) is not { } given ? 0
+        int Count(VariableOption flag) => call.GetSetting(flag) is not { } given ? 0
             : int.TryParse(given, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count is > 0 and <= 100_000 ? count
             : throw new FormatException($"invalid {flag.Name} '{given}': expected a whole number from 1 to 100000");
     }
@@ -57,7 +56,7 @@ internal static class TakeBackupCommand
         await call.RequireKeysAsync(repository, cluster);
         if (await StoreInventory.FindRivalAsync(repository, cluster, call.Stop) is { } rival)
             call.Output.Say(DescribeRival(rival));
-        var id = $"{DateTime.UtcNow:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
+        var id = TimedBackupId.Create(DateTime.UtcNow);
         var hold = new BackupHold(new(cluster, id), position.Applied.LogIndex);
         await repository.Store.PutAsync(hold.Name, ReadOnlyMemory<byte>.Empty, call.Stop);
         try

@@ -3,6 +3,7 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using Raft.AgentApi;
+using Raft.Client.Commands;
 using Raft.Client.Settings;
 
 namespace Raft.Agent.Commands;
@@ -20,7 +21,7 @@ internal static partial class VariableCheck
     /// <param name="flags">Those of all commands, because one file of variables can serve several.</param>
     public static List<string> FindMistakes(IEnumerable<Option> flags, IReadOnlyDictionary<string, string> environment)
     {
-        var known = flags.SelectMany(static flag => Documented().Matches(flag.Description ?? "")).Select(static match => match.Value);
+        var known = flags.OfType<VariableOption>().Select(static flag => flag.Variable);
         var given = environment.Keys.Select(static name => name.TrimStart(SettingText.ByteOrderMark)).Order().ToList();
         var used = given.Intersect(known).ToList();
         var unknown =
@@ -36,9 +37,6 @@ internal static partial class VariableCheck
             select $"{name} has only quotes; give it a value, or unset it";
         return [.. unknown, .. blank, .. Variables.FindQuotedPaths(environment.GetValueOrDefault, used)];
     }
-
-    [GeneratedRegex("(?<=Variable: )[A-Z_]+")]
-    private static partial Regex Documented();
 
     /// <summary>The encryption and the retention, also with a wrong prefix. Other RAFT_ variables belong to the server.</summary>
     [GeneratedRegex(@"(?i)^\s*R[AFT]{3}.*(ENCRYPT|PREVIOUS_KEY|KEEP_(LAST|DAILY|WEEKLY|MONTHLY)|RECOVERY_WINDOW)")]

@@ -126,6 +126,7 @@ internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comp
         if (_findings.Report.HasOldPasswords && !status.State.AcceptsOldPasswords)
             return OldPasswords;
 
+        await link.Quotas.RunAsync(status, stop);
         await LearnMembersAsync(status, stop);
         await comparison.CompareCountsAsync(status, stop);
         await link.Leases.RunAsync(status, LeaseScope.All, stop);
@@ -146,7 +147,10 @@ internal sealed class PromotionSteps(StandbyLink link, BackgroundComparison comp
         while ((await _standby.ReadAsync(stop)).Header.Revision < last || !link.Revisions.IsWatching)
             await Task.Delay(PollInterval, link.Time, stop);
 
-        await Task.WhenAll(link.Leases.RunAsync(status, LeaseScope.Frozen, stop), link.Users.RunAsync(status, isFinal: false, stop));
+        await Task.WhenAll(
+            link.Leases.RunAsync(status, LeaseScope.Frozen, stop),
+            link.Users.RunAsync(status, isFinal: false, stop),
+            link.Quotas.RunAsync(status, stop));
         var current = await _standby.ChangeAsync(status, new() { Report = _findings.TakeReport(status) }, stop);
         if (await CheckFreezeAsync(status, current.State.Report, last, stop) is { } failure)
             return failure;

@@ -86,6 +86,7 @@ internal sealed class SourceFollower(StandbyLink link, StandbyStatus first, ILog
                 Repeat("compare the keys", Second, WhileWatching(comparison.RunAsync)),
                 Repeat("copy the users", Long, WhileWatching((status, ended) => link.Users.RunAsync(status, isFinal: false, ended))),
                 Repeat("copy the leases", Long, WhileWatching((status, ended) => link.Leases.RunAsync(status, LeaseScope.New, ended))),
+                Repeat("copy the quotas", Long, WhileWatching(link.Quotas.RunAsync)),
                 Repeat("compact the standby", Long, WhileWatching(CompactAsync)),
             ];
             await Together.RunAsync(ended => AdvancePromotionsAsync(steps, ended), activities, stop);

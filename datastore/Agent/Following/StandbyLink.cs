@@ -11,11 +11,13 @@ internal sealed class StandbyLink : IAsyncDisposable
 {
     public StandbyLink(FollowTask task, TimeProvider time, ILogger logger)
     {
+        var isTrimmed = task.Standby.Credentials?.IsLoginTrimmed == true;
+
         // The standby has the users of its source, so the agent's user there remains when its own password is replaced by a copy.
         PasswordLogin? login = (task.Standby.Credentials?.User, task.Source.Credentials?.User) switch
         {
-            ({ } own, { } shared) when own != shared => new(() => own, () => shared) { Time = time },
-            ({ } own, _) => new(() => own) { Time = time },
+            ({ } own, { } shared) when own != shared => new(() => own, () => shared) { Time = time, IsTrimmed = isTrimmed },
+            ({ } own, _) => new(() => own) { Time = time, IsTrimmed = isTrimmed },
             _ => null,
         };
         Source = new(task.Source.OpenAll(task.SourceUserDirectory, time));
@@ -24,6 +26,7 @@ internal sealed class StandbyLink : IAsyncDisposable
         SourceUsers = new(Source);
         Leases = new(Source, Standby);
         Users = new(Source, SourceUsers, Standby, Findings, logger);
+        Quotas = new(Source, Standby);
         Revisions = new(Source, Standby, Leases, Users, Findings);
     }
 
@@ -41,12 +44,15 @@ internal sealed class StandbyLink : IAsyncDisposable
 
     public UserSync Users { get; }
 
+    public QuotaSync Quotas { get; }
+
     public RevisionCopy Revisions { get; }
 
     public async ValueTask DisposeAsync()
     {
         await Revisions.DisposeAsync();
         Users.Dispose();
+        Quotas.Dispose();
         Source.Dispose();
         Standby.Dispose();
     }

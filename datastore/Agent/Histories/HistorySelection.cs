@@ -13,12 +13,16 @@ internal sealed record HistorySelection(IReadOnlyList<StoredHistory> Candidates,
     public bool IsAfterEnd { get; init; }
 
     /// <summary>Selects the history that has served at a time, or last.</summary>
-    /// <param name="histories">Those of one name.</param>
+    /// <param name="all">The histories of one name.</param>
     /// <param name="site">The site of the restore, if it is known.</param>
-    public static HistorySelection Make(IReadOnlyList<StoredHistory> histories, DateTimeOffset? time, string? site)
+    public static HistorySelection Make(IReadOnlyList<StoredHistory> all, DateTimeOffset? time, string? site)
     {
-        if (histories.FirstOrDefault(static history => history.Newest is null) is { } unreadable)
-            return new(histories, $"the backups of {unreadable.Folder.ClusterId} cannot be read");
+        var histories = all.Where(history => !IsColdAncestor(history, all, time)).ToList();
+        if (histories.Find(static history => history.Newest is null) is { } unreadable)
+        {
+            var cause = unreadable.ColdBackup is null ? "" : " until you retrieve them from cold storage";
+            return new(histories, $"the backups of {unreadable.Folder.ClusterId} cannot be read{cause}");
+        }
 
         var begun = histories.Where(history => !(history.BeganAt > time)).ToList();
         if (begun.Count == 0)
@@ -35,6 +39,11 @@ internal sealed record HistorySelection(IReadOnlyList<StoredHistory> Candidates,
             return new(begun, doubt);
         return new([chosen]) { IsAfterEnd = time is { } moment && serving.Count == 0 && HasEnded(chosen, histories, moment) };
     }
+
+    /// <summary>Whether a history has only backups in cold storage, and its descendant had replaced it by the time.</summary>
+    private static bool IsColdAncestor(StoredHistory history, IReadOnlyList<StoredHistory> all, DateTimeOffset? time) =>
+        history.ColdBackup is { } last && all.Any(later => later.Newest is not null && later.DescendsFrom(history)
+            && later.BeganAt > last.StoredAt && !(later.BeganAt < history.ActiveAt) && !(later.BeganAt > time));
 
     /// <summary>A rehearsal begins while the original keeps running.</summary>
     private static string? FindOverlap(StoredHistory chosen, List<StoredHistory> earlier) =>

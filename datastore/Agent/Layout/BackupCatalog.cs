@@ -33,7 +33,9 @@ internal sealed record BackupCatalog(
             }
             catch (Exception error) when (error.IsUnreadableObject())
             {
-                unreadable.Add(new UnreadableBackup(location, stored.ModifiedAt, error.ToFailure()));
+                // Copying an object into cold storage renews its modification time.
+                var takenAt = error.IsColdStorage() ? TimedBackupId.FindTime(location.BackupId) : null;
+                unreadable.Add(new UnreadableBackup(location, takenAt ?? stored.ModifiedAt, error.ToFailure()));
             }
         }
 

@@ -27,6 +27,12 @@ internal sealed record StoredHistory(ClusterLocation Folder, BackupCatalog Catal
     public DateTimeOffset? ActiveAt =>
         Heads.Select(static head => head.CompleteAt).Concat(Manifests.Select(static manifest => (DateTimeOffset?)manifest.StartedAt)).Max();
 
+    /// <summary>The newest backup if all of them are in cold storage, or else null.</summary>
+    public UnreadableBackup? ColdBackup =>
+        Newest is null && Catalog.Unreadable.All(static backup => backup.Failure.Reason == AgentFailureReason.ColdStorage)
+            ? Catalog.Unreadable.MaxBy(static backup => backup.StoredAt)
+            : null;
+
     public IReadOnlyList<Ancestor> Ancestors => Description?.Ancestors ?? [];
 
     private IEnumerable<BackupManifest> Manifests => Catalog.Backups.Select(static backup => backup.Manifest);

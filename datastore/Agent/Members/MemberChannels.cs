@@ -36,7 +36,7 @@ internal static class MemberChannels
     private static PasswordLogin? CreateLogin(MemberAccess access, string? directory, TimeProvider time)
     {
         return directory is not null ? new(() => (Read("username"), Read("password"))) { Time = time }
-            : access.Credentials?.User is { } user ? new(() => user) { Time = time }
+            : access.Credentials?.User is { } user ? new(() => user) { Time = time, IsTrimmed = access.Credentials.IsLoginTrimmed }
             : null;
 
         string Read(string name) => SettingText.DecodeLine(File.ReadAllBytes(Path.Combine(directory, name)));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Grpc.Core;
 using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
@@ -44,8 +45,33 @@ internal sealed class MirrorAttempt(
             SplitRevisions = checkpoint.SplitRevisions,
         };
 
-    private async Task<MirrorCheckpoint> CreateCheckpointAsync() =>
-        new(MirrorCheckpoint.CurrentVersion, (await _range.ReadHeaderAsync(source.Invoker, source.Options)).ClusterId, _prefix);
+    private async Task<MirrorCheckpoint> CreateCheckpointAsync()
+    {
+        var header = await _range.ReadHeaderAsync(source.Invoker, source.Options);
+        if (task.IsAuthenticationUndecided == true && await SourceRequiresLoginAsync())
+        {
+            throw new AgentException(
+                AgentFailureReason.AuthenticationUndecided,
+                "The source requires a login, so nothing is copied until you set spec.auth.enabled: to true to keep that protection, or "
+                + "to false to give every client of the new cluster full access.");
+        }
+
+        return new(MirrorCheckpoint.CurrentVersion, header.ClusterId, _prefix);
+    }
+
+    /// <summary>Any release of etcd answers a login without a user, also for a caller who lacks the root role.</summary>
+    private async Task<bool> SourceRequiresLoginAsync()
+    {
+        try
+        {
+            await source.Auth.AuthenticateAsync(new(), source.Options);
+            return true;
+        }
+        catch (RpcException error) when (error.IsAuthenticationOff() || error.IsDenied())
+        {
+            return !error.IsAuthenticationOff();
+        }
+    }
 
     /// <summary>Rejects a source that has been replaced or reset, because the target may then hold the only copy of the data.</summary>
     private async Task<ResponseHeader> ReadSourceAsync(MirrorCheckpoint checkpoint, CancellationToken stop)

@@ -34,7 +34,7 @@ internal sealed class BackupVerifier(
                 result = CreateResult(chain is not null && await ReplayAsync(state, backup, chain, live, cancellationToken));
                 await new EarlierLogCheck(repository, safeguards, time, logger).RunAsync(backup, catalog, archive, cancellationToken);
             }
-            catch (AgentException error) when (error.IsUnreadableObject())
+            catch (AgentException error) when (error.IsUnreadableObject() && !error.IsColdStorage())
             {
                 // A hash mismatch does not show which entry is damaged, so all replayed entries count as damaged.
                 var damaged = error.ReachableIndex is { } reached ? archive.GetEndOfDamage(reached) : state.Position.LogIndex;

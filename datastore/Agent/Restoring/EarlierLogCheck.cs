@@ -39,6 +39,10 @@ internal sealed class EarlierLogCheck(BackupRepository repository, BackupSafegua
         {
             await new ChainReader(repository, safeguards, backup, chain).ReadAsync(last, cancellationToken).CountAsync(cancellationToken);
         }
+        catch (AgentException error) when (error.IsColdStorage())
+        {
+            logger.LogInformation("Skipping the log after {Backup}, which is in cold storage", backup.Location);
+        }
         catch (AgentException)
         {
             // Retention may have deleted this part of the log since it was listed.

@@ -146,7 +146,14 @@ internal sealed class BackupPruner(RetentionTask task, BackupRepository reposito
     private async ValueTask<bool> IsAbsentAsync(BackupLocation backup, CancellationToken cancellationToken)
     {
         var name = new BackupFolder(repository, backup).ManifestName;
-        await using var manifest = await repository.TryOpenStoredAsync(name, cancellationToken);
-        return manifest is null;
+        try
+        {
+            await using var manifest = await repository.TryOpenStoredAsync(name, cancellationToken);
+            return manifest is null;
+        }
+        catch (ObjectStoreException error) when (error.IsColdStorage())
+        {
+            return false;
+        }
     }
 }

@@ -31,6 +31,9 @@ internal enum StoreFailure
 
     ObjectMissing,
 
+    /// <summary>The object is in an archive tier, such as Glacier, and cannot be read until it has been retrieved.</summary>
+    ColdStorage,
+
     /// <summary>An encrypted object was modified, truncated or renamed.</summary>
     Damaged,
 

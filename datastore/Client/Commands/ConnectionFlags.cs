@@ -15,12 +15,15 @@ public sealed record ConnectionFlags(IReadOnlyList<Uri> Urls, ClientCertificates
     /// <summary>Whether the endpoints were given, and are not the default.</summary>
     public bool HasEndpoints { get; internal init; }
 
+    /// <inheritdoc cref="PasswordLogin.IsTrimmed"/>
+    public bool IsLoginTrimmed { get; init; }
+
     public static ConnectionFlags Read(ParseResult parsed, Func<string, string?> environment) =>
         ConnectionOptions.Etcdctl.Read(parsed, environment);
 
     public ClusterClient Connect()
     {
-        var login = User is { } user ? new PasswordLogin(() => user) : null;
+        var login = User is { } user ? new PasswordLogin(() => user) { IsTrimmed = IsLoginTrimmed } : null;
         var member = new MemberChannel(Urls[0]) { ReadTls = Certificates.Read, Login = login, ConnectTimeout = ConnectTimeout };
         return new([.. Urls.Select(url => member with { Url = url })]);
     }

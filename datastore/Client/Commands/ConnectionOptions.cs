@@ -12,14 +12,14 @@ namespace Raft.Client.Commands;
 /// <param name="endpoints">The name and the description of the flag with the URLs.</param>
 public sealed class ConnectionOptions(string prefix, string variablePrefix, (string Name, string Description) endpoints)
 {
-    private readonly Option<string> _endpoints = Flag(prefix + endpoints.Name, variablePrefix, endpoints.Description);
-    private readonly Option<string> _authority = Flag($"{prefix}cacert", variablePrefix, "File with the CA certificates of the members.");
-    private readonly Option<string> _certificate = Flag($"{prefix}cert", variablePrefix, "File with the client certificate.");
-    private readonly Option<string> _key = Flag($"{prefix}key", variablePrefix, "File with the key of the client certificate.");
-    private readonly Option<string> _password = Flag($"{prefix}password", variablePrefix, "The user's password.");
+    private readonly VariableOption _endpoints = new(prefix + endpoints.Name, variablePrefix, endpoints.Description);
+    private readonly VariableOption _authority = new($"{prefix}cacert", variablePrefix, "File with the CA certificates of the members.");
+    private readonly VariableOption _certificate = new($"{prefix}cert", variablePrefix, "File with the client certificate.");
+    private readonly VariableOption _key = new($"{prefix}key", variablePrefix, "File with the key of the client certificate.");
+    private readonly VariableOption _password = new($"{prefix}password", variablePrefix, "The user's password.");
 
-    private readonly Option<string> _user =
-        Flag($"{prefix}user", variablePrefix, "NAME or NAME:PASSWORD. A terminal asks for a missing password.");
+    private readonly VariableOption _user =
+        new($"{prefix}user", variablePrefix, "NAME or NAME:PASSWORD. A terminal asks for a missing password.");
 
     public static ConnectionOptions Etcdctl { get; } =
         new("", "ETCDCTL_", ("endpoints", "Comma-separated client URLs. Default: 127.0.0.1:2379."));
@@ -48,29 +48,26 @@ public sealed class ConnectionOptions(string prefix, string variablePrefix, (str
             ({ } both, _) when both.Split(':', 2) is [var name, var password] => (name, password),
             ({ } name, _) => (name, AskForPassword()),
         };
-        return new([.. urls], certificates, user) { HasEndpoints = Get(_endpoints) is not null };
+        return new([.. urls], certificates, user)
+        {
+            HasEndpoints = Get(_endpoints) is not null,
+            IsLoginTrimmed = new[] { _user, _password }.Any(flag => GetExact(flag) is { } used && used != GetUnchanged(flag)),
+        };
 
-        string? Get(Option<string> flag) => NullIfEmpty(parsed.GetValue(flag) ?? Variables.Read(environment, NameOf(flag)));
+        string? Get(VariableOption flag) => NullIfEmpty(parsed.GetValue(flag) ?? Variables.Read(environment, flag.Variable));
 
-        string? GetExact(Option<string> flag) =>
-            NullIfEmpty(SettingText.CleanSecret(parsed.GetValue(flag) ?? Variables.FindExact(environment, NameOf(flag)) ?? ""));
+        string? GetExact(VariableOption flag) => NullIfEmpty(SettingText.CleanSecret(GetUnchanged(flag)));
 
-        string NameOf(Option<string> flag) => VariableOf(flag.Name[2..], variablePrefix);
+        string GetUnchanged(VariableOption flag) => parsed.GetValue(flag) ?? Variables.FindExact(environment, flag.Variable) ?? "";
 
         static string? NullIfEmpty(string? text) => text is "" ? null : text;
     }
-
-    private static string VariableOf(string flag, string variablePrefix) => variablePrefix + flag.ToUpperInvariant().Replace('-', '_');
-
-    private static Option<string> Flag(string name, string variablePrefix, string description) =>
-        new($"--{name}") { Description = $"{description} Variable: {VariableOf(name, variablePrefix)}.", Recursive = true };
 
     private string AskForPassword()
     {
         if (Console.IsInputRedirected || Console.IsErrorRedirected)
         {
-            throw new FormatException(
-                $"{_user.Name} needs a password: use NAME:PASSWORD, {_password.Name} or {VariableOf(_password.Name[2..], variablePrefix)}");
+            throw new FormatException($"{_user.Name} needs a password: use NAME:PASSWORD, {_password.Name} or {_password.Variable}");
         }
 
         Console.Error.Write("Password: ");

@@ -99,6 +99,7 @@ internal sealed class AzureProvider(AzureSettings settings, CredentialFiles? sec
         RequestFailedException error => error.ErrorCode switch
         {
             "BlobNotFound" => StoreFailure.ObjectMissing,
+            "BlobArchived" or "BlobBeingRehydrated" => StoreFailure.ColdStorage,
             "ContainerNotFound" or "ContainerBeingDeleted" => StoreFailure.BucketMissing,
             "AuthenticationFailed" when error.Message.Contains("Request date header too", StringComparison.Ordinal) =>
                 StoreFailure.ClockSkew,

@@ -148,6 +148,7 @@ internal sealed class S3Provider(S3Settings settings, CredentialFiles? secret, H
         {
             "NoSuchKey" => StoreFailure.ObjectMissing,
             "NoSuchBucket" => StoreFailure.BucketMissing,
+            "InvalidObjectState" => StoreFailure.ColdStorage,
             "RequestTimeTooSkewed" => StoreFailure.ClockSkew,
             "QuotaExceeded" or "EntityTooLarge" or "XMinioAdminBucketQuotaExceeded" => StoreFailure.Full,
             "ExpiredToken" or "ExpiredTokenException" or "InvalidToken" or "InvalidIdentityToken" => StoreFailure.AccessDenied,

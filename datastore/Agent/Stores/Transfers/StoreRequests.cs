@@ -140,6 +140,8 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
         StoreFailure.AccessDenied => "; check the credentials and their permissions",
         StoreFailure.BucketMissing => "; create it, or correct its name",
         StoreFailure.ClockSkew => "; synchronize the clocks of the node and the store",
+        StoreFailure.ColdStorage => "; it is in cold storage, so retrieve the objects in its folder with `aws s3api restore-object` or "
+            + "`az storage blob set-tier`, and try again when that has finished",
         StoreFailure.Full => "; free space or raise the quota",
         StoreFailure.InvalidSettings => "; check the settings of the store",
         _ => "",

@@ -37,7 +37,7 @@ public sealed class SavedSettingsTests : IDisposable
         Dictionary<string, string> variables = new() { ["RAFT_AGENT_STORE"] = _folder.FullName, ["ETCDCTL_ENDPOINTS"] = ":", [name] = "1" };
         var mistake = $"unknown variable {name.TrimStart('\uFEFF')}; correct its name";
 
-        foreach (var command in new[] { "backup", "archive", "verify", "rollback --prefix /a --revision 1", "follow", "promote" })
+        foreach (var command in new[] { "backup", "archive", "verify", "rollback --prefix /a --revision 1" })
         {
             var run = await CommandRun.OfAsync(variables, command.Split(' '), AgentExitCodes.InvalidTask);
             Assert.StartsWith($"error: nothing was written or deleted: {mistake}", run.Error, StringComparison.Ordinal);
@@ -48,7 +48,8 @@ public sealed class SavedSettingsTests : IDisposable
     [InlineData("list", "--store or RAFT_AGENT_STORE is missing")]
     [InlineData("restore file", "--store or RAFT_AGENT_STORE is missing")]
     [InlineData("rollback --prefix /a --revision 1 --dry-run --endpoints :", "invalid endpoint")]
-    [InlineData("promote --dry-run --endpoints :", "invalid endpoint")]
+    [InlineData("promote --force --endpoints :", "invalid endpoint")]
+    [InlineData("follow --source-endpoints :", "invalid endpoint")]
     public async Task The_other_commands_warn_of_an_unknown_variable_and_continue(string command, string next)
     {
         var run = await CommandRun.OfAsync(new() { ["RAFT_AGENT_STROE"] = "1" }, command.Split(' '), AgentExitCodes.InvalidTask);
@@ -79,6 +80,40 @@ public sealed class SavedSettingsTests : IDisposable
         var run = await CommandRun.OfAsync(new() { ["RAFT_AGENT_ENCRYPTION_KEY_FILE"] = "\"\"" }, ["backup"], AgentExitCodes.InvalidTask);
 
         Assert.Contains("has only quotes", run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", null)]
+    [InlineData(null, "")]
+    [InlineData(null, " \r")]
+    [InlineData("", "")]
+    public async Task An_empty_key_file_setting_stops_the_commands_that_write_backups_and_the_others_warn(string? flag, string? variable)
+    {
+        Dictionary<string, string> variables = new() { ["RAFT_AGENT_STORE"] = _folder.FullName, ["ETCDCTL_ENDPOINTS"] = ":" };
+        if (variable is not null)
+            variables["RAFT_AGENT_ENCRYPTION_KEY_FILE"] = variable;
+        string[] flags = flag is null ? [] : ["--encryption-key-file", flag];
+
+        foreach (var command in new[] { "backup", "archive" })
+        {
+            var run = await CommandRun.OfAsync(variables, [command, .. flags], AgentExitCodes.InvalidTask);
+            Assert.StartsWith("error: nothing was written or deleted: --encryption-key-file or", run.Error, StringComparison.Ordinal);
+        }
+
+        Assert.Matches("^warning: .* is empty", (await CommandRun.OfAsync(variables, ["list", .. flags])).Error);
+    }
+
+    [Fact]
+    public async Task Other_empty_settings_mean_that_they_are_unset()
+    {
+        var key = Path.Combine(_folder.FullName, "key");
+        await File.WriteAllBytesAsync(key, new byte[32]);
+        Dictionary<string, string> variables = new() { ["RAFT_AGENT_ENCRYPTION_KEY_FILE"] = key, ["RAFT_AGENT_KEEP_LAST"] = "" };
+
+        var run = await CommandRun.OfAsync(
+            variables, ["list", "--store", _folder.FullName, "--encryption-key-file", "", "--previous-key-files", ""]);
+
+        Assert.Empty(run.Error);
     }
 
     [Fact]
@@ -120,7 +155,8 @@ public sealed class SavedSettingsTests : IDisposable
         foreach (var (user, password) in stray)
             Assert.Contains("count as part of it", (await LogInAsync(user, password, 75)).Error, StringComparison.Ordinal);
 
-        Assert.DoesNotContain("count as part of it", (await LogInAsync("root\r", "wrong\r", 75)).Error, StringComparison.Ordinal);
+        Assert.Contains("a carriage return or a byte order mark was removed", (await LogInAsync("root\r", "wrong\r", 75)).Error);
+        Assert.DoesNotMatch("was removed|count as part of it", (await LogInAsync("root", "wrong", 75)).Error);
 
         Task<CommandRun> LogInAsync(string user, string password, int code)
         {

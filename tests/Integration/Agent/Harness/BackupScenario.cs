@@ -39,6 +39,9 @@ internal sealed class BackupScenario : IAsyncDisposable
 
     public BackupSafeguards Safeguards { get; set; } = new();
 
+    /// <summary>The names of the objects that the agent's tasks find in cold storage.</summary>
+    public HashSet<string> Cold { get; } = [];
+
     public StoreSettings Store => Bucket.Settings with { Encryption = Encryption };
 
     public MemberAccess Members => Access(Cluster.Members);
@@ -74,7 +77,7 @@ internal sealed class BackupScenario : IAsyncDisposable
     public ArchiveTask Archiving() => new(Store, Location, Members, TimeSpan.FromMilliseconds(200), Schedule);
 
     public TaskRunner CreateRunner() =>
-        new(new ScenarioLogger()) { Safeguards = Safeguards, CreateStore = (settings, _, _) => Bucket.Open(settings) };
+        new(new ScenarioLogger()) { Safeguards = Safeguards, CreateStore = (settings, _, _) => new ColdStore(Bucket.Open(settings), Cold) };
 
     public RunningArchiver StartArchiver(ArchiveTask? task = null) => new(CreateRunner(), task ?? Archiving());
 

@@ -192,6 +192,39 @@ public sealed class MirrorTests
     }
 
     [Fact]
+    public async Task Only_a_new_mirror_of_a_protected_source_waits_for_a_decision_on_authentication()
+    {
+        await using var clusters = new MirroredClusters();
+        await clusters.StartAsync();
+        var revision = await clusters.PutAsync(["app/a"]);
+        await AddUsersAsync(clusters);
+        await new Auth.AuthClient(clusters.SourceCalls).AuthEnableAsync(new());
+        await File.WriteAllTextAsync(Path.Combine(clusters.Source.Folder, "username"), "app");
+        await File.WriteAllTextAsync(Path.Combine(clusters.Source.Folder, "password"), "secret");
+        var decided = clusters.Follow with { Prefix = "app/", SourceUserDirectory = clusters.Source.Folder };
+
+        await RunningMirror.ExpectFailureAsync(decided with { IsAuthenticationUndecided = true }, "set spec.auth.enabled");
+        Assert.Empty(await ListAsync(clusters.TargetKeys));
+
+        await using (var mirror = new RunningMirror(decided))
+            await mirror.WaitForRevisionAsync(revision);
+        await RunningMirror.CompleteAsync(decided with { Cutover = true, IsAuthenticationUndecided = true });
+        Assert.Equal(["app/a=1 0"], await ListAsync(clusters.TargetKeys));
+    }
+
+    [Fact]
+    public async Task A_mirror_of_a_source_without_authentication_needs_no_decision()
+    {
+        await using var clusters = new MirroredClusters();
+        await clusters.StartAsync();
+        await clusters.PutAsync(["a"]);
+
+        await RunningMirror.CompleteAsync(clusters.Cutover with { IsAuthenticationUndecided = true });
+
+        Assert.Equal(["a=1 0"], await ListAsync(clusters.TargetKeys));
+    }
+
+    [Fact]
     public async Task Fails_if_the_target_has_other_data_or_writers_or_if_the_source_was_replaced()
     {
         await using var clusters = new MirroredClusters();

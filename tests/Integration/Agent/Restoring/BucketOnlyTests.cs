@@ -31,7 +31,9 @@ public sealed class BucketOnlyTests
         var probe = new ProbeTask(scenario.Store, scenario.Location.Namespace) { NewClusters = asked };
         var answers = (await scenario.SucceedAsync(probe)).Contents!.HasBackups!;
         Assert.Equal((true, false), (answers["same"], answers["other"]));
-        Assert.False((await scenario.SucceedAsync(probe with { Namespace = "other" })).Contents!.HasBackups!["same"]);
+        var elsewhere = (await scenario.SucceedAsync(probe with { Namespace = "other" })).Contents!;
+        Assert.False(elsewhere.HasBackups!["same"]);
+        Assert.Empty(elsewhere.Clusters); // a new cluster does not wait for a listing of other namespaces
 
         async Task<IReadOnlyList<StoredCluster>> ListAsync(StoreSettings store) =>
             (await scenario.SucceedAsync(new ProbeTask(store, "other"))).Contents!.Clusters;

@@ -44,6 +44,18 @@ public sealed class StoreErrorTests
     }
 
     [Fact]
+    public void An_object_in_an_archive_tier_is_not_taken_for_bad_credentials_or_an_outage()
+    {
+        using var azure = new AzureProvider(new("https://localhost", "container"), secret: null, new HttpClient());
+        using var s3 = ObjectStoreFactory.CreateProvider(
+            new() { S3 = new("bucket") { Endpoint = "http://localhost", Region = "test" } }, NullLogger.Instance);
+        var glacier = new Amazon.S3.AmazonS3Exception("") { ErrorCode = "InvalidObjectState", StatusCode = System.Net.HttpStatusCode.Forbidden };
+
+        Assert.Equal(StoreFailure.ColdStorage, azure.Classify(new Azure.RequestFailedException(409, "", "BlobArchived", null)));
+        Assert.Equal(StoreFailure.ColdStorage, s3.Classify(glacier));
+    }
+
+    [Fact]
     public void An_unreachable_token_service_of_Azure_is_retried()
     {
         using var provider = new AzureProvider(new("https://localhost", "container"), secret: null, new HttpClient());
