@@ -490,6 +490,9 @@ spec:
                         type: string
                         description: Why a backup cannot be read, for example KeyMissing.
                   description: 'Clusters with backups at the last successful probe: first those of this namespace, and the newest first.'
+                partial:
+                  type: boolean
+                  description: Whether the last probe has listed only this namespace, for a new cluster. The other entries are from an earlier probe.
                 omittedClusters:
                   type: integer
                   format: int32

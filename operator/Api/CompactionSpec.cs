@@ -10,11 +10,11 @@ namespace Raft.Operator.Api;
     message: "set exactly one of retention, revisions and keepAll")]
 public sealed class CompactionSpec
 {
-    [Description("How long to keep history, for example 7d, 72h or 1h30m.")]
+    [Description("How long to keep history, for example 7d, 72h or 1h30m. A store that nears its quota keeps less.")]
     [Pattern("^([1-9][0-9]{0,3}d|[1-9][0-9]{0,4}[hms]([0-9]{1,2}[ms]){0,2})$")]
     public string? Retention { get; set; }
 
-    [Description("Number of revisions to keep.")]
+    [Description("Number of revisions to keep. A store that nears its quota keeps fewer.")]
     [RangeMinimum(1)]
     public long? Revisions { get; set; }
 

@@ -41,6 +41,9 @@ public sealed record RaftBackupStoreStatus : JobOwnerStatus
     [Description("Clusters with backups at the last successful probe: first those of this namespace, and the newest first.")]
     public IList<StoredClusterStatus>? Clusters { get; set; }
 
+    [Description("Whether the last probe has listed only this namespace, for a new cluster. The other entries are from an earlier probe.")]
+    public bool? Partial { get; set; }
+
     [Description("Number of further clusters that do not fit into the list.")]
     public int? OmittedClusters { get; set; }
 

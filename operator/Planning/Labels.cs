@@ -82,6 +82,9 @@ internal static class Labels
     /// <summary>RaftCluster annotation: set to its UID by a user who does not want the earlier backups with its name.</summary>
     public const string ApproveEmptyStart = "raft.io/approve-empty-start";
 
+    /// <summary>RaftCluster annotation: set to <c>true</c> by a user whose nodes stay while they have no pods.</summary>
+    public const string NodesStay = "raft.io/nodes-stay";
+
     /// <summary>Pod annotation: keeps Karpenter from choosing the pod's node for removal.</summary>
     public const string DoNotDisrupt = "karpenter.sh/do-not-disrupt";
 

@@ -40,7 +40,7 @@ internal sealed class NodeReader(IKubernetes kubernetes, TimeProvider time) : ID
             {
                 _listedAt = time.GetUtcNow();
                 var (nodes, _) = await _source.ListAsync(cancellationToken).ConfigureAwait(false);
-                _nodes = [.. nodes.Select(node => new NodeView(node.Name(), node.Metadata.EnsureLabels(), node.Spec?.Taints ?? []))];
+                _nodes = [.. nodes.Select(ToView)];
             }
         }
         catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Forbidden)
@@ -56,4 +56,7 @@ internal sealed class NodeReader(IKubernetes kubernetes, TimeProvider time) : ID
     }
 
     public void Dispose() => _listing.Dispose();
+
+    private static NodeView ToView(V1Node node) =>
+        new(node.Name(), node.Metadata.EnsureLabels(), node.Spec?.Taints ?? []) { ProviderId = node.Spec?.ProviderID };
 }

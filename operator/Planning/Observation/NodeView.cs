@@ -10,6 +10,13 @@ namespace Raft.Operator.Planning.Observation;
 internal sealed record NodeView(string Name, IDictionary<string, string> Labels, IList<V1Taint> Taints)
 {
 
+    /// <summary>Such as <c>aws:///zone/instance</c>. A cloud's controller sets it, and so do some distributions for fixed machines.</summary>
+    public string? ProviderId { get; init; }
+
+    /// <summary>Whether an autoscaler could delete the node once it is empty. The node does not show if one is installed.</summary>
+    public bool IsDisposable => Labels.ContainsKey("karpenter.sh/nodepool") || Labels.ContainsKey("karpenter.sh/provisioner-name")
+        || ProviderId?.Split(':')[0] is not (null or "" or "kind" or "k3s" or "rke2" or "talos");
+
     public string? Zone => Labels.TryGetValue(PodPlacement.ZoneLabel, out var zone) ? zone : null;
 
     public bool IsSelectedBy(PlacementSpec? placement) => placement?.NodeSelector?.All(Labels.Contains) != false;

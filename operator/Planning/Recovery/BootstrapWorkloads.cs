@@ -55,6 +55,7 @@ internal static class BootstrapWorkloads
             Prefix = etcd.Prefix,
             Cutover = IsCutoverRequested(cluster),
             IsCopy = cluster.Spec.Bootstrap?.Etcd?.Mode == EtcdBootstrapSpec.Copy,
+            IsAuthenticationUndecided = cluster.Spec.Auth?.Enabled is null ? true : null,
         };
         return new AgentWorkload(cluster, ClusterNames.Of(cluster).MirrorDeployment, task)
         {

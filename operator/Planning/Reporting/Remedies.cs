@@ -49,6 +49,7 @@ internal static class Remedies
 
         new(BootstrapFailed, true, "OperatorNotAuthorized"),
         new(BootstrapFailed, true, StartObstacle.ExistingData),
+        new(BootstrapFailed, true, nameof(AgentApi.AgentFailureReason.AuthenticationUndecided)),
         new(BootstrapFailed, true, null, null, "correct spec.bootstrap or the store"),
 
         new(SecondWriter, true, null, "RaftSecondWriter"),

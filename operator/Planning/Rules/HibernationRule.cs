@@ -33,7 +33,7 @@ internal static class HibernationRule
         : Dependencies.IsRecovering(view) || view.IsRestoringInPlace || AwaitsRestore(view) ? "the restore or the recovery has finished"
         : view.OwnFollowAgent is not null || view.NeedsFollowAgent
             ? view.IsPromotionOpen ? "the promotion has ended" : "the agent has stopped"
-        : null;
+        : LocalVolumeRule.FindObstacleToParking(view);
 
     /// <summary>A cluster that may not start would wait forever, although another tool can have started its pods.</summary>
     private static bool AwaitsRestore(ClusterView view) => RestoreSource.IsRequired(view.Desired.Cluster) && !InterruptsImport(view)

@@ -556,12 +556,12 @@ spec:
                   properties:
                     retention:
                       type: string
-                      description: How long to keep history, for example 7d, 72h or 1h30m.
+                      description: How long to keep history, for example 7d, 72h or 1h30m. A store that nears its quota keeps less.
                       pattern: ^([1-9][0-9]{0,3}d|[1-9][0-9]{0,4}[hms]([0-9]{1,2}[ms]){0,2})$
                     revisions:
                       type: integer
                       format: int64
-                      description: Number of revisions to keep.
+                      description: Number of revisions to keep. A store that nears its quota keeps fewer.
                       minimum: 1
                     keepAll:
                       type: boolean

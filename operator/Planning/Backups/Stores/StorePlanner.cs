@@ -18,7 +18,8 @@ internal static class StorePlanner
         var plan = Sequence.Decide(view) ?? view.Status.ToPlan();
         var reachable = Reachable(view, plan.Status);
         var isStalled = reachable.Reason == StoreValidator.Invalid
-            || (plan.Status.FindFailure(ProbeRule.Name, view.Owner.Name()) is { Count: >= 3 } failure && failure.Trigger == view.Trigger);
+            || (plan.Status.FindFailure(ProbeRule.Name, view.Owner.Name()) is { Count: >= 3 } failure
+                && ProbeRule.HasCurrentTrigger(view, failure.Trigger));
         var status = view.WithConditions(plan.Status, ReadyState.Of(reachable, isStalled), (BackupConditionTypes.Reachable, reachable));
         return (plan with { Status = status })
             .RequeueAtEarliest(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using k8s.Models;
 using Raft.Operator.Api;
+using Raft.Operator.Planning.Observation;
 using Raft.Operator.Planning.Tests.Simulated;
 
 namespace Raft.Operator.Planning.Tests;
@@ -24,6 +26,30 @@ public sealed class HibernationTests
         Assert.Equal(members, run.Raft.Members);
         Assert.Equal(claims, run.Kubernetes.Claims.Values);
         Assert.DoesNotContain(run.Events, one => one.IsWarning);
+    }
+
+    [Theory]
+    [InlineData(true, "aws:///zone/instance", null, false)]
+    [InlineData(true, null, "karpenter.sh/nodepool", false)]
+    [InlineData(false, "aws:///zone/instance", "karpenter.sh/nodepool", true)]
+    [InlineData(true, null, null, true)]
+    [InlineData(true, "kind://docker/raft/worker", null, true)]
+    [InlineData(true, "k3s://machine", null, true)]
+    public void Local_volumes_on_nodes_of_an_autoscaler_are_parked_only_if_the_nodes_stay(
+        bool isLocal, string? provider, string? label, bool parks)
+    {
+        var resource = TestResources.Cluster(configure: spec => (spec.Hibernated, spec.DisruptionBudget.Enabled) = (true, false));
+        var cluster = new ObservationBuilder(resource)
+            .WithVolume(1, volume => volume with { IsLocal = isLocal })
+            .WithPod(1, pod => pod with { Node = "node", HasDisruptionChoice = true });
+        var node = new NodeView("node", new Dictionary<string, string> { [label ?? "other"] = "value" }, []) { ProviderId = provider };
+
+        var plan = cluster.Plan(seen => seen with { Nodes = [node] });
+
+        Assert.Equal(parks, plan.Step is Step.Hibernate);
+        Assert.Equal(parks, !plan.Status.Condition(ConditionTypes.Hibernated).Message!.Contains($"{Labels.NodesStay}=true"));
+        resource.SetAnnotation(Labels.NodesStay, "true");
+        Assert.IsType<Step.Hibernate>(cluster.Plan(seen => seen with { Nodes = [node] }).Step);
     }
 
     [Fact]

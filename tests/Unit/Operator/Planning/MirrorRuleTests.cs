@@ -42,6 +42,17 @@ public sealed class MirrorRuleTests
     }
 
     [Fact]
+    public void The_mirror_learns_when_the_user_has_decided_on_authentication()
+    {
+        _builder.Cluster.Status.Mirroring = true;
+        Assert.True(Apply().IsAuthenticationUndecided);
+
+        _builder.Cluster.Spec.Auth = new() { Enabled = false };
+
+        Assert.Null(Apply().IsAuthenticationUndecided);
+    }
+
+    [Fact]
     public void Does_not_copy_data_into_an_existing_cluster()
     {
         _builder.Cluster.SetAnnotation(Labels.History, _builder.PlanStep<Step.RecordHistory>().Value);

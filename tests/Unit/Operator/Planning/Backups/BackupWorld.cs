@@ -20,6 +20,9 @@ internal sealed class BackupWorld
 {
     public static readonly AgentImage Image = new("raft-agent:1");
 
+    /// <summary>The clusters that wait for a probe before they form.</summary>
+    public List<RaftCluster> NewClusters { get; } = [];
+
     private readonly List<IKubernetesObject<V1ObjectMeta>> _objects = [];
     private readonly Dictionary<string, AgentResult?> _results = [];
     private int _uids;
@@ -52,6 +55,9 @@ internal sealed class BackupWorld
     public List<string> Events { get; } = [];
 
     /// <summary>Selects which new Jobs hang instead of finishing.</summary>
+    /// <summary>What a probe finds. If null, it returns no list.</summary>
+    public List<StoredCluster>? Stored { get; set; }
+
     public Func<AgentTask, bool> Hangs { get; set; } = _ => false;
 
     public Func<AgentTask, AgentFailureReason?> Fails { get; set; } = _ => null;
@@ -141,13 +147,15 @@ internal sealed class BackupWorld
         Now = Now > end ? Now : end;
     }
 
+    private BackupStoreView View(RaftBackupStore store) => new(store, Observe(store, store.Status)) { NewClusters = NewClusters };
+
     private DateTime? Settle()
     {
         for (var round = 0; round < 500; round++)
         {
             List<DateTime?> times =
             [
-                .. All<RaftBackupStore>().Select(store => Apply(store, StorePlanner.Plan(new(store, Observe(store, store.Status))))),
+                .. All<RaftBackupStore>().Select(store => Apply(store, StorePlanner.Plan(View(store)))),
                 .. All<RaftBackup>().Select(backup => Apply(backup, BackupPlanner.Plan(View(backup)))),
                 .. All<RaftBackupSchedule>().Select(schedule => Apply(schedule, SchedulePlanner.Plan(View(schedule)))),
                 .. All<RaftRollback>().Select(rollback => Apply(rollback, RollbackPlanner.Plan(View(rollback)))),
@@ -243,6 +251,13 @@ internal sealed class BackupWorld
             Rollback = new(RollbackStage.Writing) { Source = RollbackSource.History, RequestedRevision = 9, Counts = new(10, Modified: 1) },
         },
         _ when Fails(task) is { } reason => new() { Failure = new(reason, "simulated failure") },
+        ProbeTask probe when Stored is not null => new()
+        {
+            Contents = new([.. Stored.Where(one => probe.NewClusters is null || one.Cluster.Namespace == probe.Namespace)], Omitted: 0)
+            {
+                HasBackups = probe.NewClusters?.ToDictionary(one => one.Key, _ => false),
+            },
+        },
         BackupTask backup => new()
         {
             Backup = new()

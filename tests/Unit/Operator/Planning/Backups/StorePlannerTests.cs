@@ -65,6 +65,31 @@ public sealed class StorePlannerTests
     }
 
     [Fact]
+    public void A_new_cluster_waits_only_for_its_namespace_and_the_other_entries_stay_until_the_full_probe()
+    {
+        _world.Stored = [new(new("elsewhere", "old", "a1"), 1, default, default)];
+        _world.Run(minutes: 1);
+        _world.Hangs = task => task is ProbeTask { NewClusters: null };
+        _world.Store.Metadata.Generation++;
+        _world.Run(minutes: 1);
+
+        _world.NewClusters.Add(TestResources.Cluster());
+        _world.Run(seconds: 30);
+
+        Assert.False(Assert.Single(_world.Store.Status.NewClusters!).HasBackups);
+        Assert.Equal((true, "ProbeSucceeded"), Reachable);
+        Assert.Equal("a1", Assert.Single(_world.Store.Status.Clusters!).ClusterId);
+
+        (_world.Hangs, _world.Stored) = (_ => false, []);
+        _world.Run(minutes: 5);
+        Assert.Empty(_world.Store.Status.Clusters!);
+        Assert.Single(_world.Store.Status.NewClusters!);
+        var probes = _world.Tasks.Count;
+        _world.Run(minutes: 600);
+        Assert.Equal(probes, _world.Tasks.Count);
+    }
+
+    [Fact]
     public void A_corrected_spec_replaces_a_probe_that_cannot_start()
     {
         (_world.Hangs, _world.StartProblem) = (_ => true, new("Unschedulable", "the claim does not exist"));
