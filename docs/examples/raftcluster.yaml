@@ -7,7 +7,6 @@ spec:
   replicas: 3
   image: localhost/raft-datastore
   version: dev
-  compaction: {retention: 1h}
   storage:
     size: 8Gi
   resources:
