@@ -1555,7 +1555,7 @@ spec:
                       description: Value of the annotation raft.io/approve-restore that approves it.
                     triedVolumes:
                       type: string
-                      description: Storage class and size of which the replacement volumes can be had.
+                      description: Storage class and size with which the trial of a replacement volume has succeeded.
                     target:
                       type: object
                       properties:

@@ -35,7 +35,7 @@ public sealed record StoredCluster(ClusterLocation Cluster, int Backups, DateTim
     public HistoryOutline? Outline { get; init; }
 }
 
-/// <summary>What a timeline shows of a history beside its backups.</summary>
+/// <summary>The periods and the fork of a history, for a timeline.</summary>
 /// <param name="Periods">The times that can be restored, in order.</param>
 /// <param name="IsLatest">Whether a restore of the latest state selects this history by itself.</param>
 public sealed record HistoryOutline(IReadOnlyList<RestorablePeriod> Periods, bool IsLatest)

@@ -19,7 +19,7 @@ public sealed record InPlaceStatus
     [Description("Value of the annotation raft.io/approve-restore that approves it.")]
     public string? Proposal { get; init; }
 
-    [Description("Storage class and size of which the replacement volumes can be had.")]
+    [Description("Storage class and size with which the trial of a replacement volume has succeeded.")]
     public string? TriedVolumes { get; init; }
 
     [Description("The verified state that will be restored.")]

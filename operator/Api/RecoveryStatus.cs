@@ -107,6 +107,6 @@ public static class RecoveryStates
     /// <summary>The cluster has returned to its full size.</summary>
     public const string Done = "Done";
 
-    /// <summary>Whether a recovery is proposed or under way, and has not formed the new cluster yet.</summary>
+    /// <summary>Whether a recovery is proposed or in progress, and has not formed the new cluster yet.</summary>
     public static bool LacksQuorum(this RecoveryStatus? recovery) => recovery?.State is Proposed or Approved or Fencing or Reforming;
 }

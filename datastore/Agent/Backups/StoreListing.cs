@@ -56,7 +56,8 @@ internal static class StoreListing
         var problems = catalog.Unreadable.Select(static backup => (AgentFailureReason?)backup.Failure.Reason);
 
         // Old backups in cold storage are no problem.
-        cluster = cluster with { Problem = problems.FirstOrDefault(one => one != AgentFailureReason.ColdStorage || history.Newest is null) };
+        var problem = problems.FirstOrDefault(one => one != AgentFailureReason.ColdStorage || history.Newest is null);
+        cluster = cluster with { Problem = problem };
         if (history.Newest is not { } newest)
             return cluster;
 

@@ -58,11 +58,11 @@ internal static class StoreProbe
     private static async Task<StoreContents> ListAsync(BackupRepository repository, ProbeTask task, CancellationToken cancellationToken)
     {
         // The other namespaces of a shared bucket can take minutes, for which no new cluster should wait.
-        var isPartial = task.NewClusters is not null;
+        var prefix = task.NewClusters is null ? "" : ObjectNames.GetPrefix(task.Namespace);
         List<StoredCluster> clusters;
         try
         {
-            clusters = await StoreInventory.ListAsync(repository, isPartial ? ObjectNames.GetPrefix(task.Namespace) : "", cancellationToken);
+            clusters = await StoreInventory.ListAsync(repository, prefix, cancellationToken);
         }
         catch (Exception error) when (error.ToFailure().Reason == AgentFailureReason.AccessDenied)
         {

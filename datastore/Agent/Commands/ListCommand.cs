@@ -13,7 +13,7 @@ internal static class ListCommand
 {
     private static readonly Option<string> AgeMax = new("--max-age")
     {
-        Description = "Exit with 1 if the most recent cluster's verified backup, or the end of its archive, is older than this, such as 26h.",
+        Description = "Exit with 1 if the latest cluster's verified backup, or the end of its archive, is older than this, such as 26h.",
     };
 
     public static Command Create() => new("list", "Show the backups, and the times that can be restored.") { AgeMax };
@@ -34,7 +34,7 @@ internal static class ListCommand
         var names = histories.GroupBy(static history => $"{history.Folder.Namespace}/{history.Folder.Name}");
         paragraphs.AddRange(names.Select(name => DrawTimeline(name.Key, [.. name], repository.Site)));
         if (histories.Count > 0)
-            paragraphs.Add(Timeline.Legend);
+            paragraphs.Add(BackupTimeline.Legend);
         if (stored.CountBy(static one => (one.Cluster.Namespace, one.Cluster.Name)).Any(static name => name.Value > 1))
             paragraphs.Add("No retention applies to a history that has ended. To delete one, remove its folder.");
         call.Print(new { Clusters = clusters }, string.Join("\n\n", paragraphs));
@@ -96,7 +96,7 @@ internal static class ListCommand
                 ForkAt = outline.ForkAt,
                 IsLatest = outline.IsLatest,
             };
-        return Timeline.Draw($"Timeline of {name}", [.. bars]);
+        return BackupTimeline.Draw($"Timeline of {name}", [.. bars]);
     }
 
     private static string Format(ListedCluster cluster)

@@ -26,7 +26,7 @@ internal sealed class RestorePreviewer(
 
     public async Task<RestorePreview> RunAsync(CancellationToken stop)
     {
-        using var cluster = new RunningCluster(task.Members, task.Cluster, time, logger, stop);
+        using var cluster = new ReplacedCluster(task.Members, task.Cluster, time, logger, stop);
         var live = await TryReadAsync(() => ReadLiveAsync(cluster));
         var origin = await SelectAsync(live, stop);
         await CheckStoreAsync(stop);
@@ -54,7 +54,7 @@ internal sealed class RestorePreviewer(
         }
     }
 
-    private static async Task<long?> CountKeysAsync(RestoredState state, RunningCluster cluster, CancellationToken stop)
+    private static async Task<long?> CountKeysAsync(RestoredState state, ReplacedCluster cluster, CancellationToken stop)
     {
         using var view = state.OpenView();
         var restored = view.Pairs(KeyInterval.All.Start, KeyInterval.All.End).ToAsyncEnumerable();
@@ -62,7 +62,7 @@ internal sealed class RestorePreviewer(
         return await pairs.LongCountAsync(static pair => pair.Wanted?.ModRevision != pair.Existing?.ModRevision, stop);
     }
 
-    private static async Task<long?> CountWritesAsync(RunningCluster cluster, ClusterLocation own, RestoreResult target)
+    private static async Task<long?> CountWritesAsync(ReplacedCluster cluster, ClusterLocation own, RestoreResult target)
     {
         var live = await cluster.ReadPositionAsync();
         var earlier = new StatePosition { Revision = target.OriginalRevision, LogIndex = (ulong)target.LogIndex };
@@ -74,7 +74,7 @@ internal sealed class RestorePreviewer(
         ? chain.Head?.CompleteAt >= moment
         : chain.Last >= Math.Min((ulong?)target.LogIndex ?? ulong.MaxValue, live.Applied.LogIndex);
 
-    private async Task<LiveState?> ReadLiveAsync(RunningCluster cluster)
+    private async Task<LiveState?> ReadLiveAsync(ReplacedCluster cluster)
     {
         var position = await cluster.ReadPositionAsync();
         await cluster.ReadAccessAsync();
@@ -82,7 +82,7 @@ internal sealed class RestorePreviewer(
         return new(folder, position);
     }
 
-    /// <summary>Names the running history if the target lies in it, because a rehearsal elsewhere may have run at the same time.</summary>
+    /// <summary>Names the running history if the target is in it, because a rehearsal elsewhere may have run at the same time.</summary>
     private async Task<RestoreOrigin> SelectAsync(LiveState? live, CancellationToken stop)
     {
         if (task.Origin is not RestoreOrigin.NewestBackup { Target: var target } origin)

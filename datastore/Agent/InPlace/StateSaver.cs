@@ -24,7 +24,7 @@ internal sealed class StateSaver(
 
     public async Task<SavedState> RunAsync(CancellationToken stop)
     {
-        using var cluster = new RunningCluster(task.Members, task.Cluster, time, logger, stop);
+        using var cluster = new ReplacedCluster(task.Members, task.Cluster, time, logger, stop);
         await new BackupFolder(repository, task.Target).ReadManifestAsync(stop);
         await StoreProbe.CheckAccessAsync(repository, task.Cluster.Namespace, stop);
         await cluster.ReadPositionAsync();
@@ -67,7 +67,7 @@ internal sealed class StateSaver(
         }
     }
 
-    private async Task AwaitPauseAsync(RunningCluster cluster, CancellationToken stop)
+    private async Task AwaitPauseAsync(ReplacedCluster cluster, CancellationToken stop)
     {
         var started = time.GetTimestamp();
         while (await cluster.ReadPauseAsync() != task.Pause)
@@ -90,7 +90,7 @@ internal sealed class StateSaver(
         await archiverStop.CancelAsync();
         await archiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // Only the store can tell whether a restore will find the entries.
+        // Only a listing of the store shows that a restore will find the entries.
         var archive = await LogArchive.ReadAsync(repository, history.Folder, stop);
         var chain = archive.FindChain(start.Manifest.LogIndex, history.Catalog.Backups);
         return chain?.GetReach(start.Manifest.LogIndex) >= last;

@@ -4,7 +4,7 @@ namespace Raft.Client.Commands;
 
 /// <summary>
 /// Maps times to columns. The span between two landmarks gets a few columns however short it is, and the rest is shared in proportion. So
-/// a fork five minutes ago remains visible beside a month of backups.
+/// a fork five minutes ago remains visible next to a month of backups.
 /// </summary>
 internal sealed class TimelineScale
 {

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Raft.Client.Connections;
 
-/// <summary>The certificates in a PEM text. A damaged block admits nobody, so it does not invalidate the others.</summary>
+/// <summary>The certificates in a PEM text. A damaged block admits no client, so it does not invalidate the others.</summary>
 /// <param name="Damage">Names the lines of the damaged blocks, or is null.</param>
 public sealed record PemCertificates(X509Certificate2Collection All, string? Damage)
 {

@@ -80,7 +80,7 @@ public static partial class PemText
     [GeneratedRegex("-----END [A-Z0-9 ]+-----")]
     private static partial Regex EndMarker();
 
-    /// <summary>What no comment contains: a part of a marker, its dashes in another encoding (either way), or binary data.</summary>
+    /// <summary>Matches a part of a marker, its dashes in another encoding (either way), or binary data. A comment has none.</summary>
     [GeneratedRegex(@"--(BEGIN|END) |-\x00-|\u2D2D|[\x01-\x08\p{Co}]")]
     private static partial Regex RestOfBlock();
 }

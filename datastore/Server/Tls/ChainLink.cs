@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Raft.Server.Tls;
 
-/// <summary>What a later check needs of a certificate in an accepted chain.</summary>
+/// <summary>A certificate in an accepted chain, reduced to the facts for a later check.</summary>
 /// <param name="Holder">The subject and a digest of its key, which a renewal keeps.</param>
 internal sealed record ChainLink(CertificateId Id, string Holder)
 {

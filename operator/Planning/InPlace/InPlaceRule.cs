@@ -46,7 +46,7 @@ internal static class InPlaceRule
     public static bool IsApproved(ClusterView view, InPlaceStatus restore) =>
         view.Desired.Cluster.GetAnnotation(Labels.ApproveRestore)?.Trim() == restore.Proposal;
 
-    /// <summary>Says what a restore that is being prepared waits for.</summary>
+    /// <summary>Describes the wait of a restore that is being prepared.</summary>
     public static string DescribeWait(ClusterView view, InPlaceStatus restore) => restore.State switch
     {
         InPlaceStates.Verifying => PreviewRule.DescribeWait(view),

@@ -20,7 +20,7 @@ internal static class TrialRule
         if (volumes is "")
             return null;
         if (trial is { HasPassed: true } && trial.Approval == volumes)
-            return new InPlaceStep.RecordInPlace("replacement volumes can be had", restore with { TriedVolumes = volumes });
+            return new InPlaceStep.RecordInPlace("replacement volumes are available", restore with { TriedVolumes = volumes });
         if (trial is not { PodUid: null, Problem: null })
             return null;
 
@@ -29,11 +29,11 @@ internal static class TrialRule
         return view.Deferred.FirstDue(new Step.StartVolumeTrial("trying a new volume before the restore in place", pod));
     }
 
-    /// <summary>Returns why it is not known yet that new volumes can be had, as a clause, or null.</summary>
+    /// <summary>Returns why it is not known yet that new volumes are available, as a clause, or null.</summary>
     public static string? DescribeWait(ClusterView view) =>
         IsMoving(view) ? "the members must first finish their move to other volumes"
         : InPlaceRequest.TrialFor(view.Desired.Cluster) is "" ? null
-        : view.Observation.VolumeTrial.Problem is { } problem ? $"no replacement volume can be had: {problem}"
+        : view.Observation.VolumeTrial.Problem is { } problem ? $"no replacement volume is available: {problem}"
         : "a pod is trying a replacement volume";
 
     public static Step.EndVolumeTrial? End(ClusterView view) => view.Observation.VolumeTrial.PodUid is { } uid && !IsMoving(view)

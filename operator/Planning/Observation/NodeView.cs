@@ -10,7 +10,7 @@ namespace Raft.Operator.Planning.Observation;
 internal sealed record NodeView(string Name, IDictionary<string, string> Labels, IList<V1Taint> Taints)
 {
 
-    /// <summary>Such as <c>aws:///zone/instance</c>. A cloud's controller sets it, and so do some distributions for fixed machines.</summary>
+    /// <summary>Such as <c>aws:///zone/instance</c>. A cloud sets it, and so do some distributions for fixed machines.</summary>
     public string? ProviderId { get; init; }
 
     /// <summary>Whether an autoscaler could delete the node once it is empty. The node does not show if one is installed.</summary>

@@ -30,7 +30,7 @@ internal static class FencingRule
             ? new Step.DeletePod($"{unfenced.Name} was created before the former cluster was fenced", unfenced.Name, unfenced.Uid)
             : null;
 
-    /// <summary>Whether the next step for a pod does not depend on its response, so that nobody needs to wait for it.</summary>
+    /// <summary>Whether the next step for a pod does not depend on its response, so that the operator need not wait for it.</summary>
     public static bool IsDoomed(RaftClusterStatus? status, PodView pod, VolumeView? volume) =>
         status?.Recovery is { State: RecoveryStates.Fencing or RecoveryStates.Reforming } recovery
         && pod.Name != recovery.Survivor?.Name

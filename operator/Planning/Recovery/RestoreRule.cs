@@ -77,7 +77,7 @@ internal static class RestoreRule
         : job.StartProblem?.DemandsLimits == true ? new BootstrapStep.ReplaceRestoreJob(job.Uid, desired)
         : new BootstrapStep.DeleteRestoreJob(reason, job.Uid);
 
-    /// <summary>Says which state a restore has reached, and what became of the writes after it.</summary>
+    /// <summary>Describes the state that a restore has reached, and the fate of the later writes.</summary>
     public static string DescribeResult(ClusterView view, DateTime? stateAt)
     {
         var recovery = view.Status.Recovery?.Backup is null ? null : view.Status.Recovery;

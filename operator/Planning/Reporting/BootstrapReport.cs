@@ -58,7 +58,7 @@ internal static class BootstrapReport
             : new(true, problem.Reason, problem.Message));
     }
 
-    /// <summary>Nobody has asked for an automatic restore, so somebody must learn of it. Returns null for any other.</summary>
+    /// <summary>No user has asked for an automatic restore, so the status must report it. Returns null for any other.</summary>
     public static Finding? WarnOfAutomaticRestore(ClusterView view) =>
         view is { Desired.Cluster.Spec.Bootstrap.Backup.Optional: true, Status.Bootstrap: { Uri: not null } result }
         && view.Status.Recovery?.Backup is null

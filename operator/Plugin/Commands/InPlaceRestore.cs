@@ -59,7 +59,7 @@ internal sealed class InPlaceRestore(Invocation call, RaftCluster cluster, Backu
         if (InPlaceRequest.FindRefusal(status, status.Standby) is { } refusal)
             throw new PluginException($"{_name} cannot be restored in place: {refusal}");
 
-        // A request that nobody has approved gives way, because an interrupted command can leave one behind.
+        // A request without an approval gives way, because an interrupted command can leave one behind.
         if (status.RestoreInPlace is { State: InPlaceStates.Saving or InPlaceStates.Restoring } other && other.Request != _request)
             throw new PluginException($"another restore in place is running; follow it with `kubectl raft status {_name}`");
     }

@@ -77,7 +77,7 @@ internal static partial class RestoreCommand
             : await origins.FindLostAsync(call.Get(Flags.Cluster));
         var name = call.Get(Name) ?? $"{source?.Name() ?? origin.ClusterName ?? backup?.Spec.ClusterRef.Name}-restored";
         if (!call.Get(Flags.DryRun) && await call.Api.FindAsync<RaftCluster>(name) is not null)
-            throw new PluginException($"RaftCluster {name} exists, and a restore never overwrites data; choose another --name, or --in-place");
+            throw new PluginException($"RaftCluster {name} exists, and a restore never overwrites data; use another --name, or --in-place");
 
         origin.Target = target;
         origin.BumpRevision = call.Get(Bump);

@@ -15,11 +15,11 @@ internal sealed class StoredTimelines(string @namespace, List<RaftBackup> backup
         foreach (var name in stored.GroupBy(state => (state.Store, state.Cluster.Namespace, state.Cluster.Name)))
         {
             var title = Terminal.Clean($"Timeline of {name.Key.Namespace}/{name.Key.Name} in store {name.Key.Store}");
-            Console.WriteLine($"\n{Timeline.Draw(title, [.. name.Select(ToBar)])}");
+            Console.WriteLine($"\n{BackupTimeline.Draw(title, [.. name.Select(ToBar)])}");
         }
 
         if (stored.Count > 0)
-            Console.WriteLine($"\n{Timeline.Legend}");
+            Console.WriteLine($"\n{BackupTimeline.Legend}");
     }
 
     private static DateTimeOffset Utc(DateTime time) => time.ToUniversalTime();

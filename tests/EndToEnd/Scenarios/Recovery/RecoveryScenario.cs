@@ -46,6 +46,8 @@ public abstract class RecoveryScenario(SampleCluster shared) : IAsyncLifetime
             await DiscardSampleAsync();
         }
 
+        // A RaftUser's Secret outlives its cluster.
+        await Sample.KubectlAsync("delete", "raftusers", "--all");
         await Task.WhenAll([DeleteBackupsAsync(), .. _clusters.Select(cluster => cluster.DeleteWithRetainedVolumesAsync())]);
     }
 

@@ -54,7 +54,6 @@ public sealed class RestoringInPlace(SampleCluster shared) : RecoveryScenario(sh
         }
         finally
         {
-            await Sample.KubectlAsync("delete", "raftusers", "--all");
             await DiscardSampleAsync();
         }
     }

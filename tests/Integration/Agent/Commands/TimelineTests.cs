@@ -20,7 +20,8 @@ public sealed class TimelineTests
             IsLatest = true,
         };
 
-        var drawn = $"{Timeline.Draw("Timeline of default/sample in store backups", [restored, original])}\n\n{Timeline.Legend}\n";
+        var bars = BackupTimeline.Draw("Timeline of default/sample in store backups", [restored, original]);
+        var drawn = $"{bars}\n\n{BackupTimeline.Legend}\n";
 
         Assert.True(File.ReadAllText(Repository.Find("README.md")).Contains(drawn, StringComparison.Ordinal), drawn);
     }
@@ -31,7 +32,7 @@ public sealed class TimelineTests
         var original = new TimelineBar("a", [At(0), At(100.01)], [(At(0), At(100)), (At(100.01), At(720))]);
         var restored = new TimelineBar("b", [At(720.01)], []) { Parent = "a", ForkAt = At(719.99) };
 
-        var bars = Timeline.Draw("title", [original, restored]).Split('\n').Where(line => line is ['a' or 'b', ..]).ToList();
+        var bars = BackupTimeline.Draw("title", [original, restored]).Split('\n').Where(line => line is ['a' or 'b', ..]).ToList();
 
         Assert.Matches(@"^a +B=+\.+B=+\+=+$", bars[0]);
         Assert.Matches(@"^b +\\-+B$", bars[1]);
@@ -56,7 +57,7 @@ public sealed class TimelineTests
                 };
             });
 
-            Assert.All(Timeline.Draw("title", [.. bars]).Split('\n'), line => Assert.InRange(line.Length, 1, 80));
+            Assert.All(BackupTimeline.Draw("title", [.. bars]).Split('\n'), line => Assert.InRange(line.Length, 1, 80));
         }
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Net;
 using System.Net.Sockets;
+using Amazon.S3;
 using Azure.Identity;
 using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Agent.Stores;
@@ -49,7 +51,7 @@ public sealed class StoreErrorTests
         using var azure = new AzureProvider(new("https://localhost", "container"), secret: null, new HttpClient());
         using var s3 = ObjectStoreFactory.CreateProvider(
             new() { S3 = new("bucket") { Endpoint = "http://localhost", Region = "test" } }, NullLogger.Instance);
-        var glacier = new Amazon.S3.AmazonS3Exception("") { ErrorCode = "InvalidObjectState", StatusCode = System.Net.HttpStatusCode.Forbidden };
+        var glacier = new AmazonS3Exception("") { ErrorCode = "InvalidObjectState", StatusCode = HttpStatusCode.Forbidden };
 
         Assert.Equal(StoreFailure.ColdStorage, azure.Classify(new Azure.RequestFailedException(409, "", "BlobArchived", null)));
         Assert.Equal(StoreFailure.ColdStorage, s3.Classify(glacier));

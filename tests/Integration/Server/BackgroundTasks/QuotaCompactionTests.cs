@@ -38,7 +38,8 @@ public sealed class QuotaCompactionTests
 
         var error = await Record.ExceptionAsync(() => PutAsync(keys, 3 * ValuesPerQuota, distinctKeys: 10));
 
-        Assert.Equal(yields ? null : "etcdserver: mvcc: database space exceeded", error is RpcException rpc ? rpc.Status.Detail : error?.Message);
+        var detail = error is RpcException rpc ? rpc.Status.Detail : error?.Message;
+        Assert.Equal(yields ? null : "etcdserver: mvcc: database space exceeded", detail);
     }
 
     [Fact]

@@ -94,7 +94,7 @@ public sealed class RevocationTests : IDisposable
         using var next = new TestAuthority("next");
         _tls.Authority.Issue(Folder, "client");
         next.Issue(Folder, "renewed");
-        File.WriteAllLines(_tls.AuthorityFile, [_tls.Authority.Certificate.ExportCertificatePem(), next.Certificate.ExportCertificatePem()]);
+        File.AppendAllText(_tls.AuthorityFile, next.Certificate.ExportCertificatePem());
         await using var cluster = await LocalCluster.StartAsync(size: 3, [.. _tls.Options, $"--trusted-ca-file={_tls.AuthorityFile}"]);
         var (name, presented) = ("client", "");
         var handler = new SocketsHttpHandler { SslOptions = new() { CertificateChainPolicy = TlsFolder.Trust(_tls.Authority) } };

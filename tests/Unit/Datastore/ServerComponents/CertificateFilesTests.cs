@@ -168,7 +168,7 @@ public sealed class CertificateFilesTests : IDisposable
     public async Task Joined_CAs_are_read_whole_and_a_damaged_block_only_warns(string between, bool warns)
     {
         var log = new EventLog();
-        File.WriteAllText(GetPath("ca.crt"), _authority.Certificate.ExportCertificatePem() + between + _other.Certificate.ExportCertificatePem());
+        File.AppendAllText(GetPath("ca.crt"), between + _other.Certificate.ExportCertificatePem());
 
         var files = new CertificateFiles(Files, log);
 

@@ -109,7 +109,7 @@ public sealed class InPlaceTests
         _run.Run(600);
 
         Assert.Equal(InPlaceStates.Verifying, Restore.State);
-        Assert.Contains("no replacement volume can be had", Condition.Message, StringComparison.Ordinal);
+        Assert.Contains("no replacement volume is available", Condition.Message, StringComparison.Ordinal);
         _run.InPlace.Withdraw();
         _run.Settle();
         AssertUntouched();

@@ -43,8 +43,8 @@ public sealed class InterruptedInPlaceTests
         Continue(run, () => run.Raft.Pause is not null);
         run.Steps.Clear();
 
-        run.ChangeSpec(spec => (spec.Version, spec.Replicas, spec.Storage.StorageClassName, spec.PriorityClassName) = ("2", 5, "x", "high"));
-        run.ChangeSpec(spec => spec.Hibernated = true);
+        run.ChangeSpec(spec => (spec.Version, spec.Replicas, spec.Storage.StorageClassName) = ("2", 5, "x"));
+        run.ChangeSpec(spec => (spec.PriorityClassName, spec.Hibernated) = ("high", true));
         Continue(run, () => run.Raft.HasCommitted);
 
         Assert.NotEmpty(run.Raft.LostWrites);
@@ -144,7 +144,7 @@ public sealed class InterruptedInPlaceTests
         return seen with { Backups = new([], [schedule]) { Stores = [store] } };
     }
 
-    /// <summary>Runs the operator beside a user who approves whatever loses no write.</summary>
+    /// <summary>Runs the operator, with a user who approves each proposal that loses no write.</summary>
     private static void Continue(OperatorSimulation run, Func<bool> isDone) => run.RunUntil(
         () =>
         {

@@ -55,7 +55,7 @@ internal sealed class BackupWorld
     public List<string> Events { get; } = [];
 
     /// <summary>Selects which new Jobs hang instead of finishing.</summary>
-    /// <summary>What a probe finds. If null, it returns no list.</summary>
+    /// <summary>The clusters that a probe finds. If null, it returns no list.</summary>
     public List<StoredCluster>? Stored { get; set; }
 
     public Func<AgentTask, bool> Hangs { get; set; } = _ => false;

@@ -13,7 +13,7 @@ using Raft.Protocol.V1;
 namespace Raft.Agent.InPlace;
 
 /// <summary>Reads the cluster that a restore in place replaces. Each read outlasts an election or the restart of a member.</summary>
-internal sealed class RunningCluster(
+internal sealed class ReplacedCluster(
     MemberAccess access, ClusterLocation cluster, TimeProvider time, ILogger logger, CancellationToken stop) : IDisposable
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);

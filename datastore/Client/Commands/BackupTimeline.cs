@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace Raft.Client.Commands;
 
-/// <summary>One history in a <see cref="Timeline"/>.</summary>
+/// <summary>One history in a <see cref="BackupTimeline"/>.</summary>
 /// <param name="Backups">The times of its backups; at least one.</param>
 /// <param name="Archive">The periods to which it can be restored, in order.</param>
 public sealed record TimelineBar(
@@ -27,14 +27,14 @@ public sealed record TimelineBar(
 }
 
 /// <summary>Draws what can be restored, in 80 columns of ASCII.</summary>
-public static class Timeline
+public static class BackupTimeline
 {
     public const string Legend = "B backup   = archive   . gap   + fork   * an automatic restore takes this";
 
     /// <summary>A cluster ID, a suffix and a space.</summary>
     private const int LabelWidth = 20;
 
-    /// <summary>Leaves room for the mark after the bar.</summary>
+    /// <summary>Leaves space for the mark after the bar.</summary>
     private const int BarWidth = 80 - LabelWidth - 2;
 
     /// <param name="bars">The histories of one name in one store; at least one.</param>
