@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Protocol;
 using Raft.Protocol.V1;
 
 namespace Raft.Agent.Following;
 
 /// <summary>Gives the standby the quotas of its source. etcd has none, so its standby keeps its own. Thread-safe.</summary>
-internal sealed class QuotaSync(SourceCluster source, StandbyCluster standby) : IDisposable
+internal sealed class QuotaSync(SourceCluster source, StandbyCluster standby, ILogger logger) : IDisposable
 {
     private readonly SemaphoreSlim _turn = new(1);
 
@@ -45,6 +46,7 @@ internal sealed class QuotaSync(SourceCluster source, StandbyCluster standby) : 
 
             await standby.Members.CallAsync(
                 member => new Tenants.TenantsClient(member).SetQuotaAsync(new() { Quota = quota }, StandbyCluster.Options(stop)));
+            logger.LogInformation("Replaced the quota of {Prefix} with the source's setting", KeyText.Of(quota.Prefix.Span));
         }
     }
 }

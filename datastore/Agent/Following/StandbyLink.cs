@@ -26,7 +26,7 @@ internal sealed class StandbyLink : IAsyncDisposable
         SourceUsers = new(Source);
         Leases = new(Source, Standby);
         Users = new(Source, SourceUsers, Standby, Findings, logger);
-        Quotas = new(Source, Standby);
+        Quotas = new(Source, Standby, logger);
         Revisions = new(Source, Standby, Leases, Users, Findings);
     }
 

@@ -53,6 +53,8 @@ public static partial class PemText
             {
                 if (rest[block.Label].SequenceEqual(label))
                     read(Convert.FromBase64String(rest[block.Base64Data].ToString()));
+                else if (IsOtherFormat(rest[block.Label], label))
+                    damaged.Add(GetLine(blockStart));
             }
             catch (CryptographicException)
             {
@@ -74,13 +76,25 @@ public static partial class PemText
         int GetLine(int index) => 1 + pem.AsSpan(0, index).Count('\n');
     }
 
+    /// <summary>Whether a block can hold the wanted kind of content, as <c>TRUSTED CERTIFICATE</c> does.</summary>
+    private static bool IsOtherFormat(ReadOnlySpan<char> found, string wanted) =>
+        found is "PKCS7" or "CMS" || found.EndsWith(wanted.Split(' ')[^1], StringComparison.Ordinal);
+
     /// <summary>Inserts spaces, so that the lines keep their numbers.</summary>
     private static string Clean(string text) => EndMarker().Replace(text.Replace(SettingText.ByteOrderMark, ' '), "$0 ");
 
     [GeneratedRegex("-----END [A-Z0-9 ]+-----")]
     private static partial Regex EndMarker();
 
-    /// <summary>Matches a part of a marker, its dashes in another encoding (either way), or binary data. A comment has none.</summary>
-    [GeneratedRegex(@"--(BEGIN|END) |-\x00-|\u2D2D|[\x01-\x08\p{Co}]")]
+    /// <summary>Matches the remains of a block, but no comment.</summary>
+    [GeneratedRegex(
+        """
+        ^[ ]*-----(BEG|END)                                 # a marker, even a cut one
+        | (BEGIN|END)[ ](X509[ ]CRL|CERTIFICATE)(?![ ]?\w)  # a marker with other dashes
+        | ^(MI|LS0tLS1)[A-Za-z0-9+/]{55}                    # Base64 of DER or of PEM
+        | -\x00- | \u2D2D                                   # UTF-16 within UTF-8, and the reverse
+        | [\x01-\x08\p{Co}]                                 # binary data
+        """,
+        RegexOptions.Multiline | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex RestOfBlock();
 }

@@ -58,10 +58,10 @@ internal static class ExistingData
             : null;
 
     private static CannotStartException ExplainLaterRestore(ServerOptions options, string restored, string directory) => new(
-        $"'{restored}' contains data of etcd that was restored after this member's directory '{directory}' was created. Nothing was "
-        + $"changed. To use etcd's data, move '{directory}' away, run `{DescribeConversion(options, restored, directory)}`, and start "
-        + "again. For several members, restore the original snapshot file on each of them instead. To keep this member's data, move "
-        + $"'{restored}' away.");
+        $"'{restored}' contains data of etcd that was restored or copied after this member's directory '{directory}' was created. Nothing "
+        + $"was changed. To keep this member's data, move '{restored}' away. To replace it with etcd's, move '{directory}' away, run "
+        + $"`{DescribeConversion(options, restored, directory)}`, and start again. For several members, restore the original snapshot "
+        + "file on each of them instead.");
 
     private static CannotStartException Explain(ServerOptions options, string source, string target) => new(
         $"'{source}' contains data of etcd, which must be converted. Nothing was changed. If etcd had one member and was stopped "

@@ -22,7 +22,7 @@ internal sealed class AcceptedChains(TimeProvider time)
     /// <param name="check">Runs if the chain is not known. It must pass each certificate on which it relies to its argument.</param>
     /// <param name="chain">Receives these certificates.</param>
     public string? Check(
-        IEnumerable<X509Certificate2> sent, Func<Action<X509Certificate2>, string?> check, List<ChainLink> chain)
+        IReadOnlyList<X509Certificate2> sent, Func<Action<X509Certificate2>, string?> check, List<ChainLink> chain)
     {
         var key = Convert.ToBase64String(SHA256.HashData([.. sent.SelectMany(static certificate => certificate.RawData)]));
         var now = time.GetUtcNow().UtcDateTime;
@@ -37,7 +37,8 @@ internal sealed class AcceptedChains(TimeProvider time)
         {
             var (first, last) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
             (from, until) = (first > from ? first : from, last < until ? last : until);
-            chain.Add(ChainLink.Of(certificate));
+            var wasSent = sent.Any(one => one.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span));
+            chain.Add(ChainLink.Of(certificate) with { WasSent = wasSent });
         });
         if (refusal is null)
         {

@@ -66,6 +66,10 @@ internal sealed class CertificateCheck(TlsFiles files, X509Certificate2Collectio
         {
             if (_trustedHolders.Contains(chain[link].Holder))
                 return null;
+
+            // Without this intermediate CA, the client's chain no longer reaches the next one.
+            if (!chain[link].WasSent)
+                break;
         }
 
         return $"its CA was removed from {files.TrustedCaFile}";

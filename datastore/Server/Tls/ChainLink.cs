@@ -9,6 +9,9 @@ namespace Raft.Server.Tls;
 /// <param name="Holder">The subject and a digest of its key, which a renewal keeps.</param>
 internal sealed record ChainLink(CertificateId Id, string Holder)
 {
+    /// <summary>Whether the client has presented the certificate. Otherwise, it came from the CA file.</summary>
+    public bool WasSent { get; init; }
+
     public static ChainLink Of(X509Certificate2 certificate) => new(CertificateId.Of(certificate), HolderOf(certificate));
 
     public static string HolderOf(X509Certificate2 certificate) =>

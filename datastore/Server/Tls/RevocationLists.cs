@@ -35,8 +35,8 @@ internal sealed class RevocationLists
         else if (PemText.ReadBlocks(text, PemLabel, lists.AddAll) is [var line, ..])
         {
             throw new CryptographicException(
-                $"line {line} begins a block that is damaged, or in another encoding than the rest; copy that list again, and join only "
-                + "files of one format");
+                $"line {line} begins a block that is damaged, or in another format than the rest; copy that list again, and join only "
+                + $"files of one encoding whose blocks have the label {PemLabel}");
         }
 
         return lists._isRead ? lists : throw new CryptographicException($"the file contains no PEM block with the label {PemLabel}");

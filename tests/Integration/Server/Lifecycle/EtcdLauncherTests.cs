@@ -67,7 +67,7 @@ public sealed class EtcdLauncherTests : IDisposable
         await using var refused = Shell($"exec \"$0\" {AnyPorts}");
 
         Assert.Equal(ServerCommand.Failed, await refused.WaitForExitAsync());
-        Assert.Contains("default.etcd' contains data of etcd that was restored after", refused.Output);
+        Assert.Contains("default.etcd' contains data of etcd that was restored or copied after", refused.Output);
         await StartAndStopAsync("--data-dir=$PWD/default.raft");
         ofEtcd.LastWriteTimeUtc = DateTime.UtcNow.AddDays(-1);
         await StartAndStopAsync("");

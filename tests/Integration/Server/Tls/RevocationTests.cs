@@ -65,10 +65,12 @@ public sealed class RevocationTests : IDisposable
         }
     }
 
-    [Fact]
-    public async Task Removing_a_CA_ends_the_connections_of_its_clients_but_not_those_of_a_renewed_CA()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Removing_a_CA_ends_the_connections_of_its_clients_but_not_those_of_a_renewed_CA(bool isIntermediate)
     {
-        using TestAuthority removed = new("team"), namesake = new("team");
+        using TestAuthority removed = new("team", isIntermediate ? _tls.Authority : null), namesake = new("team");
         var trusted = _tls.GetPath("trusted.crt");
         _tls.Authority.Issue(Folder, "kept");
         removed.Issue(Folder, "removed");

@@ -23,7 +23,7 @@ public sealed class AcceptedChainsTests
         time.Advance(TimeSpan.FromDays(2));
         Assert.Equal("checked again", Check("checked again", leaf));
 
-        string? Check(string? verdict, params TestAuthority[] sent) => chains.Check(sent.Select(one => one.Certificate), use =>
+        string? Check(string? verdict, params TestAuthority[] sent) => chains.Check([.. sent.Select(one => one.Certificate)], use =>
         {
             use(leaf.Certificate);
             use(root.Certificate);

@@ -133,6 +133,8 @@ public sealed class CertificateFilesTests : IDisposable
     [InlineData("pem without a line end", "pem")]
     [InlineData("pem without a line end", "pem after text")]
     [InlineData("pem from Windows", "pem from Windows")]
+    [InlineData("pem between comments", "pem between comments")]
+    [InlineData("pem with its CA", "pem")]
     [InlineData("utf-16", "utf-16")]
     public async Task Joined_revocation_lists_are_read_whole(string first, string second)
     {
@@ -151,6 +153,11 @@ public sealed class CertificateFilesTests : IDisposable
     [InlineData("cut pem", "pem", "line 1 ")]
     [InlineData("pem", "pem without its last dash", "line [5-9]")]
     [InlineData("pem", "pem of a cut list", "line [5-9]")]
+    [InlineData("pem", "pem from a chat", "line [5-9]")]
+    [InlineData("pem", "pem without markers", "line [5-9]")]
+    [InlineData("pem", "pem with another label", "line [5-9]")]
+    [InlineData("pem", "pem cut in its first line", "line [5-9]")]
+    [InlineData("pem", "pem in Base64", "line [5-9]")]
     [InlineData("pem", "utf-16", "line [5-9]")]
     [InlineData("utf-16", "pem", "line [5-9]")]
     public void A_damaged_revocation_list_is_refused_with_its_place(string first, string second, string place)
@@ -296,6 +303,13 @@ public sealed class CertificateFilesTests : IDisposable
                     "pem without its last dash" => pem[..^2],
                     "pem after text" => "Certificate Revocation List (CRL):\n    Version 2 (0x1)\n" + pem,
                     "pem from Windows" => "\uFEFF" + pem.ReplaceLineEndings("\r\n"),
+                    "pem between comments" => $"#------BEGIN team A------\n{pem}# --END of team A\n",
+                    "pem with its CA" => $"{_authority.Certificate.ExportCertificatePem()}\n{pem}",
+                    "pem from a chat" => pem.Replace("-----", "\u2014\u2013", StringComparison.Ordinal),
+                    "pem without markers" => Convert.ToBase64String(list, Base64FormattingOptions.InsertLineBreaks),
+                    "pem with another label" => pem.Replace("X509 CRL", "CRL", StringComparison.Ordinal),
+                    "pem cut in its first line" => pem[..9],
+                    "pem in Base64" => Convert.ToBase64String(Encoding.UTF8.GetBytes(pem)),
                     "cut pem" => pem[..100] + "\n",
                     "pem of a cut list" => Pem(list[..^10]),
                     _ => throw new ArgumentException(form),
