@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Grpc.Core;
-using Raft.Processes;
 using Raft.Protocol.V1;
 using static Raft.Agent.Tests.Following.StandbyPair;
 

@@ -344,8 +344,8 @@ internal sealed class OperatorSimulation
                 Kubernetes.Pods.Values.FirstOrDefault(pod => pod.Uid == drain.Pod.Uid)?.DrainedAt = Kubernetes.Now;
                 break;
             case Step.StartVolumeTrial { Pod: var trial }:
-                var claim = trial.Spec.Volumes[0].Ephemeral.VolumeClaimTemplate.Spec;
-                var binds = claim.StorageClassName != "missing" && !Kubernetes.LacksVolumes;
+                var tried = trial.Spec.Volumes[0].Ephemeral.VolumeClaimTemplate.Spec;
+                var binds = tried.StorageClassName != "missing" && !Kubernetes.LacksVolumes;
                 _trial = new("trial", trial.GetAnnotation(Labels.ApproveMove), binds, binds ? null : "check the storage class");
                 break;
             case Step.EndVolumeTrial:
