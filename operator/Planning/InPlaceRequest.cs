@@ -19,6 +19,9 @@ internal sealed record InPlaceRequest(string Replaces, BackupBootstrapSpec Backu
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
     };
 
+    /// <summary>Any text. A request with another one gets a new preview, even if it has the same target.</summary>
+    public string? Id { get; init; }
+
     /// <summary>Returns null and the problem if the text is not a valid request.</summary>
     public static InPlaceRequest? TryParse(string text, out string? problem)
     {

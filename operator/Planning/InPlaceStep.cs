@@ -10,6 +10,9 @@ internal abstract record InPlaceStep(string Reason) : Step(Reason)
 {
     public sealed record RecordInPlace(string Reason, InPlaceStatus Next) : InPlaceStep(Reason)
     {
+        /// <summary>A store to probe afterwards, so that its status lists the saved state.</summary>
+        public string? ChangedStore { get; init; }
+
         public override string EventReason => $"Restore{Next.State}";
 
         public override bool IsWarning => Next.State == InPlaceStates.Canceling || Next is { SaveProblem: not null };

@@ -7,6 +7,7 @@ using Raft.Operator.Api;
 using Raft.Operator.Effects.Agents;
 using Raft.Operator.Effects.Status;
 using Raft.Operator.Planning;
+using Raft.Operator.Planning.Backups;
 using Raft.Protocol.V1;
 
 namespace Raft.Operator.Effects.Execution;
@@ -20,7 +21,7 @@ internal sealed class InPlaceExecutor(
         var live = await recorder.ReadUnchangedAsync(cluster, cancellationToken).ConfigureAwait(false);
         var execution = step switch
         {
-            InPlaceStep.RecordInPlace record => recorder.RecordInPlaceAsync(live, record.Next, cancellationToken),
+            InPlaceStep.RecordInPlace record => RecordAsync(live, record, cancellationToken),
             InPlaceStep.StartPreparation start => agents.CreateAsync(start.Job, cancellationToken),
             InPlaceStep.EndPreparation end => EndPreparationAsync(ClusterNames.Of(live), end, cancellationToken),
             InPlaceStep.PauseWrites pause => membership.ChangeStandbyAsync(
@@ -31,6 +32,18 @@ internal sealed class InPlaceExecutor(
             _ => throw new ArgumentException($"unknown step {step.GetType().Name}", nameof(step)),
         };
         await execution.ConfigureAwait(false);
+    }
+
+    private async Task RecordAsync(RaftCluster live, InPlaceStep.RecordInPlace step, CancellationToken cancellationToken)
+    {
+        await recorder.RecordInPlaceAsync(live, step.Next, cancellationToken).ConfigureAwait(false);
+        if (step.ChangedStore is not { } store)
+            return;
+
+        var annotations = new Dictionary<string, string?> { [BackupAnnotations.Probe] = $"after-{step.Next.Since:s}Z" };
+        var patch = new V1Patch(JsonSerializer.Serialize(new { metadata = new { annotations } }), V1Patch.PatchType.MergePatch);
+        await kubernetes.PatchAsync<RaftBackupStore>(patch, store, live.Namespace(), cancellationToken: cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private async Task EndPreparationAsync(ClusterNames names, InPlaceStep.EndPreparation step, CancellationToken cancellationToken)

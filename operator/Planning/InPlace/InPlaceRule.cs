@@ -68,11 +68,9 @@ internal static class InPlaceRule
         if (InPlaceRequest.TryParse(text, out var problem) is not { } request)
             return Reject(problem!);
 
-        // A tool that keeps applying a request which has been carried out would otherwise fight with the operator.
-        var replaced = ClusterId.Parse(request.Replaces);
-        if (replaced is { } former && view.IsFormerCluster(former))
+        if (IsCarriedOut(view, text))
             return null;
-        if (replaced != view.ClusterId)
+        if (ClusterId.Parse(request.Replaces) != view.ClusterId)
             return Reject($"replaces must be the ID of the running cluster, {view.ClusterId}");
         if (FindRefusal(view) is { } refusal)
             return Reject(refusal);
@@ -80,6 +78,10 @@ internal static class InPlaceRule
         var accepted = new InPlaceStatus { Request = text, Saved = previous?.Saved };
         return InPlaceTransitions.Enter(view, accepted, InPlaceStates.Verifying, "verifying the target of a restore in place");
     }
+
+    /// <summary>A tool can keep applying such a request. It has no effect, not even on a later one that it overwrites.</summary>
+    private static bool IsCarriedOut(ClusterView view, string? text) =>
+        text is not null && ClusterId.Parse(InPlaceRequest.TryParse(text, out _)?.Replaces) is { } former && view.IsFormerCluster(former);
 
     private static InPlaceStep.EndRestoreRequest Reject(string cause) =>
         new($"rejecting the annotation {Labels.RestoreInPlace}: {cause}", WasRejected: true);
@@ -89,7 +91,8 @@ internal static class InPlaceRule
 
     private static string? FindCauseToCancel(ClusterView view, InPlaceStatus restore)
     {
-        if (view.Desired.Cluster.GetAnnotation(Labels.RestoreInPlace) != restore.Request)
+        var annotation = view.Desired.Cluster.GetAnnotation(Labels.RestoreInPlace);
+        if (annotation != restore.Request && !IsCarriedOut(view, annotation))
             return "the request was withdrawn";
         if (ClusterId.Parse(InPlaceRequest.TryParse(restore.Request, out _)?.Replaces) != view.ClusterId)
             return "a recovery has replaced the cluster since the request";
@@ -122,7 +125,8 @@ internal static class InPlaceRule
             return null;
 
         var result = $"the cluster has been {RestoreRule.DescribeResult(view, restore.StateAt)}";
-        return CleanUp(view) ?? InPlaceTransitions.Enter(view, restore, InPlaceStates.Completed, result);
+        var completion = InPlaceTransitions.Enter(view, restore, InPlaceStates.Completed, result);
+        return CleanUp(view) ?? completion with { ChangedStore = restore.Saved?.Store };
     }
 
     private static Step? CleanUp(ClusterView view)

@@ -102,6 +102,8 @@ internal static class Remedies
         var isRepairBlocked = Finding.Read(conditions, RepairBlocked)?.Status == true;
         var isStartBlocked = conditions.Any(one => one is { Status: "True", Reason: StartObstacle.ExistingData, Type: BootstrapFailed }
             or { Status: "True", Reason: StartObstacle.EmptyVolumes or StartObstacle.EarlierBackups or StartObstacle.StoreUnreadable });
+        var isReplacing = status is { RestoreInPlace.State: InPlaceStates.Restoring or InPlaceStates.Completed }
+            && status.Recovery?.State is not (null or RecoveryStates.Done);
 
         // A blocked start, repair or upgrade explains the unhealthy members. The usual advice for those would do harm.
         foreach (var condition in conditions.OrderBy(one => one.Type is not (RepairBlocked or UpgradeBlocked)))
@@ -111,7 +113,7 @@ internal static class Remedies
                 || EventReport.IsExpected(condition, status.Phase);
             var isExplained = (isUpgradeBlocked && condition.Reason == ConditionReport.MemberUnhealthy)
                 || ((isRepairBlocked || isStartBlocked) && condition.Type is Available or Degraded or QuorumLost)
-                || (isStartBlocked && condition.Type is BackupConditionTypes.BackedUp or BackupConditionTypes.Archiving);
+                || ((isStartBlocked || isReplacing) && condition.Type is BackupConditionTypes.BackedUp or BackupConditionTypes.Archiving);
             if (!isExpected && !isExplained && Table.FirstOrDefault(row => Matches(row, condition)) is { } remedy)
                 yield return new(condition.Reason ?? condition.Type, condition.Message, remedy.Advice, remedy.Runbook);
         }

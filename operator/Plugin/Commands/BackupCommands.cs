@@ -77,6 +77,8 @@ internal static class BackupCommands
 
         var schedules = await call.Api.TryListAsync<RaftBackupSchedule>();
         new StoredTimelines(call.Api.Namespace, backups, schedules).Print(stored);
+        foreach (var store in stores.Where(store => stored.Exists(state => state.Store == store.Name())))
+            Console.WriteLine($"Store {store.Name()} was listed at {TimeText.Format(store.Status.ProbedAt)}.");
         if (withSuccessor.Count > 0)
             Console.WriteLine("\nNo retention applies to an earlier history. To delete one, remove NAMESPACE/CLUSTER/ID/ in its store.");
     }

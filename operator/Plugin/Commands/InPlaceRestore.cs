@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.CommandLine;
+using System.Net;
 using System.Text.Json.Nodes;
+using k8s.Autorest;
 using k8s.Models;
 using Raft.Operator.Api;
 using Raft.Operator.Planning;
@@ -19,7 +21,8 @@ internal sealed class InPlaceRestore(Invocation call, RaftCluster cluster, Backu
     };
 
     private readonly string _name = cluster.Name();
-    private readonly string _request = new InPlaceRequest(cluster.Status?.ClusterId ?? "", origin).ToString();
+    private readonly string _request =
+        new InPlaceRequest(cluster.Status?.ClusterId ?? "", origin) { Id = $"{Guid.NewGuid():N}"[..8] }.ToString();
 
     /// <summary>Whether the operator continues by itself, so that an interruption must not withdraw the request.</summary>
     private bool _isApproved;
@@ -50,6 +53,13 @@ internal sealed class InPlaceRestore(Invocation call, RaftCluster cluster, Backu
             await WithdrawAsync();
             throw;
         }
+        catch when (call.Stop.IsCancellationRequested)
+        {
+            await Console.Error.WriteLineAsync(
+                $"The approved restore continues; follow it with `kubectl raft status {_name}`. Until the members are fenced, this "
+                + $"cancels it: kubectl annotate raftcluster {_name} -n {cluster.Namespace()} {Labels.RestoreInPlace}-");
+            throw;
+        }
     }
 
     private void CheckCluster()
@@ -60,7 +70,7 @@ internal sealed class InPlaceRestore(Invocation call, RaftCluster cluster, Backu
             throw new PluginException($"{_name} cannot be restored in place: {refusal}");
 
         // A request without an approval gives way, because an interrupted command can leave one behind.
-        if (status.RestoreInPlace is { State: InPlaceStates.Saving or InPlaceStates.Restoring } other && other.Request != _request)
+        if (status.RestoreInPlace is { State: InPlaceStates.Saving or InPlaceStates.Restoring })
             throw new PluginException($"another restore in place is running; follow it with `kubectl raft status {_name}`");
     }
 
@@ -77,10 +87,7 @@ internal sealed class InPlaceRestore(Invocation call, RaftCluster cluster, Backu
     private string? DescribeProgress(RaftCluster current)
     {
         // The status may still be that of an earlier restore.
-        var restore = current.Status.RestoreInPlace is { } latest && latest.Request == _request
-            && (latest.IsOpen() || latest != cluster.Status.RestoreInPlace)
-                ? latest
-                : null;
+        var restore = current.Status.RestoreInPlace is { } latest && latest.Request == _request ? latest : null;
         if (restore is null && current.GetAnnotation(Labels.RestoreInPlace) != _request)
             throw new PluginException($"the operator has rejected the request; see the events in `kubectl describe raftcluster {_name}`");
         if (restore?.State == InPlaceStates.Canceled)
@@ -88,10 +95,9 @@ internal sealed class InPlaceRestore(Invocation call, RaftCluster cluster, Backu
         if (restore?.State == InPlaceStates.Completed || FindApproval(current) is not null)
             return null;
 
-        return restore.IsPreparing() && Invocation.Condition(current, ConditionTypes.RestoringInPlace) is { Status: true } progress
-            && progress.Reason != InPlaceReport.AwaitingApproval
-                ? progress.Message
-                : Invocation.Activity(current);
+        if (!restore.IsPreparing() || Invocation.Condition(current, ConditionTypes.RestoringInPlace) is not { Status: true } progress)
+            return Invocation.Activity(current);
+        return progress.Reason == InPlaceReport.AwaitingApproval ? "waiting for the operator" : progress.Message;
     }
 
     /// <returns>Whether to wait for the result.</returns>
@@ -100,11 +106,12 @@ internal sealed class InPlaceRestore(Invocation call, RaftCluster cluster, Backu
         _isApproved = false;
         if (restore.SaveProblem is not null && !call.Get(Discard))
         {
+            await Console.Error.WriteLineAsync(Terminal.Clean(approval.Description));
             throw new PluginException(
-                $"{approval.Description} Nothing has been changed. Remove the cause and try again, or accept this with {Discard.Name}");
+                $"the current state cannot be saved, so nothing has been changed; remove the cause and try again, or add {Discard.Name}");
         }
 
-        call.Confirm(approval.Description);
+        await call.ConfirmAsync(approval.Description);
         var waits = await call.AnnotateAsync<RaftCluster>(_name, Labels.ApproveRestore, restore.Proposal!);
         _isApproved = true;
         return waits;
@@ -119,14 +126,22 @@ internal sealed class InPlaceRestore(Invocation call, RaftCluster cluster, Backu
             new JsonObject { ["op"] = "test", ["path"] = path, ["value"] = _request },
             new JsonObject { ["op"] = "remove", ["path"] = path },
         ];
-        await call.Api.CleanUpAsync<RaftCluster>(_name, operations).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            await call.Api.CleanUpAsync<RaftCluster>(_name, operations);
+        }
+        catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.UnprocessableEntity)
+        {
+            // The operator has removed the request, or another one has replaced it.
+        }
     }
 
     private void Report(RaftCluster current)
     {
         var restore = current.Status.RestoreInPlace!;
         var state = restore.StateAt is { } time ? $"the state of {TimeText.Format(time)}" : $"revision {restore.Revision}";
-        call.Say($"{_name} accepts writes again, with {state}. Its other members are joining.");
+        var others = current.Spec.Replicas > 1 ? " Its other members are joining." : "";
+        call.Say($"{_name} accepts writes again, with {state}.{others}");
         call.Say("Restart applications that hold locks or leases.");
         call.Say(restore.Saved is { } saved
             ? $"To undo this, run: {UserCommands.RestoreInPlace(ClusterNames.Of(current), saved)}"

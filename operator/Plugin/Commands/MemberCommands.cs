@@ -29,7 +29,7 @@ internal static class MemberCommands
         if (Invocation.Condition(cluster, ConditionTypes.RepairBlocked) is { Status: true } emergency)
             throw new PluginException($"no member restarts now: {emergency.Message}");
         if (cluster.Spec.Replicas < 3)
-            call.Confirm($"With fewer than three members, {cluster.Name()} is unavailable while one restarts. No data is lost.");
+            await call.ConfirmAsync($"With fewer than three members, {cluster.Name()} is unavailable while one restarts. No data is lost.");
 
         var pods = (cluster.Status.Members ?? []).Select(member => member.PodUid).ToHashSet();
         var change = new JsonObject { ["spec"] = new JsonObject { ["restartAt"] = TimeText.Format(DateTime.UtcNow) } };
@@ -67,7 +67,7 @@ internal static class MemberCommands
                 + $"it, run: kubectl annotate pod -n {cluster.Namespace()} {name} {Labels.Replace}-");
         }
 
-        call.Confirm($"{name} loses its PVC, and copies the data from the other members. Healthy other members: {others}.");
+        await call.ConfirmAsync($"{name} loses its PVC, and copies the data from the other members. Healthy other members: {others}.");
         if (await call.AnnotateAsync<V1Pod>(name, Labels.Replace, "true"))
         {
             await call.WaitAsync<RaftCluster>(

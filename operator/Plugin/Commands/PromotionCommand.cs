@@ -89,7 +89,7 @@ internal static class PromotionCommand
         var statesLoss =
             Invocation.Condition(cluster, ConditionTypes.Following) is { Status: false, Reason: not StandbyReport.PromotionBlocked };
         var loss = statesLoss ? Explain(cluster) : "Writes may be lost. The source must stay off. The revision is raised.";
-        call.Confirm(loss);
+        await call.ConfirmAsync(loss);
         if (await RequestAsync(call, cluster, PromotionAction.Force, standby.Revision, static current => !current.RejectsWrites()))
             call.Say($"{cluster.Name()} accepts writes. Restart applications that hold locks or leases, and take a backup.");
     }
@@ -125,7 +125,7 @@ internal static class PromotionCommand
             if (standby is { SourceResponds: false } or { Phase: StandbyPhases.Stalled })
                 throw new PluginException(Explain(cluster));
 
-            call.Confirm($"{name} is {Describe(standby)}. The source will reject all writes from now on.");
+            await call.ConfirmAsync($"{name} is {Describe(standby)}. The source will reject all writes from now on.");
             var action = call.Get(OldPasswords) ? PromotionAction.BeginWithOldPasswords : PromotionAction.Begin;
             if (!await RequestAsync(call, cluster, action, ++attempt, current => current?.Attempt == attempt))
                 return;

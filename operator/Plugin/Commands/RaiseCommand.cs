@@ -50,7 +50,7 @@ internal static class RaiseCommand
         if (!isDryRun)
         {
             if (raise.DiscardsHistory && call.Get(Discard))
-                call.Confirm(raise.Cost);
+                await call.ConfirmAsync(raise.Cost);
             await raise.ExecuteAsync(tunnel.Client.Invoker, call.Get(Discard), await PrepareCallAsync(call, tunnel));
         }
 

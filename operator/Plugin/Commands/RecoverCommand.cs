@@ -44,7 +44,7 @@ internal static class RecoverCommand
 
         if (FindEmergency(cluster) is { } alternative)
             await Console.Error.WriteLineAsync($"warning: the volumes may have newer data. {Terminal.Clean(alternative)}");
-        call.Confirm(Approval.Omit(Explain(cluster), cluster.Status));
+        await call.ConfirmAsync(Approval.Omit(Explain(cluster), cluster.Status));
         if (!await call.AnnotateAsync<RaftCluster>(name, Labels.ApproveRecovery, FindProposal(cluster)!))
             return;
 

@@ -74,7 +74,7 @@ internal static partial class RollbackCommand
         await Console.Error.WriteLineAsync(summary);
         if (preview.Warning is { } warning)
             await Console.Error.WriteLineAsync(Terminal.Clean($"warning: {warning}."));
-        call.Confirm($"To undo it, together with later writes, use --revision {requested}: {preview.Undo}.");
+        await call.ConfirmAsync($"To undo it, together with later writes, use --revision {requested}: {preview.Undo}.");
         var spec = Merge(request, new { Target = new { Revision = preview.TargetRevision }, RequestedRevision = requested });
         if (await call.CreateAsync<RaftRollback>(name, spec))
             call.Say($"The rollback has {Ready(await WaitAsync(call, name, "but the rollback continues"))!.Message}.");

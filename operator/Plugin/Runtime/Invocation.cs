@@ -62,14 +62,16 @@ internal sealed class Invocation(ParseResult parsed, ResourceApi api, Cancellati
     /// <summary>Reports a result without disturbing JSON or YAML output.</summary>
     public void Say(string text) => (Get(Flags.Output) is null ? Console.Out : Console.Error).WriteLine(Terminal.Clean(text));
 
-    public void Confirm(string consequence)
+    public async Task ConfirmAsync(string consequence)
     {
-        Console.Error.WriteLine(Terminal.Clean(consequence));
+        await Console.Error.WriteLineAsync(Terminal.Clean(consequence));
         if (Get(Flags.Yes) || Get(Flags.DryRun))
             return;
 
-        Console.Error.Write(Console.IsInputRedirected ? "Continue? [y/N]\n" : "Continue? [y/N] ");
-        if (Console.ReadLine()?.Trim().ToUpperInvariant() is not ("Y" or "YES"))
+        // Reading a line cannot be canceled, and an interrupted command may have a request to withdraw.
+        await Console.Error.WriteAsync(Console.IsInputRedirected ? "Continue? [y/N]\n" : "Continue? [y/N] ");
+        var answer = await Task.Run(Console.ReadLine, stop).WaitAsync(stop);
+        if (answer?.Trim().ToUpperInvariant() is not ("Y" or "YES"))
             throw new PluginException("not confirmed; answer yes, or add --yes");
     }
 
@@ -122,8 +124,10 @@ internal sealed class Invocation(ParseResult parsed, ResourceApi api, Cancellati
             fields);
         if (Get(Flags.DryRun))
         {
+            // An annotation is a request for one operation, which does not belong in Git.
+            var use = fields.ContainsKey("spec") ? "Add these fields to your manifest, or pass them" : "Pass these fields";
             if (verb == "patched")
-                await Console.Error.WriteLineAsync("Add these fields to your manifest, or pass them to `kubectl patch --type merge`.");
+                await Console.Error.WriteLineAsync($"{use} to `kubectl patch --type merge`.");
             return !TryPrint(manifest, "yaml");
         }
 

@@ -3,6 +3,8 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Autorest;
@@ -15,6 +17,9 @@ namespace Raft.Operator.Plugin.Runtime;
 internal sealed class ResourceApi(
     Kubectl kubectl, KubectlServer proxy, DirectoryInfo folder, Kubernetes client, string @namespace, CancellationToken stop) : IDisposable
 {
+    /// <summary>The API server tests a value by its JSON text, in which it escapes a quote with a backslash.</summary>
+    private static readonly JsonSerializerOptions ShortEscapes = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     public Kubectl Kubectl => kubectl;
 
     public Kubernetes Client => client;
@@ -116,7 +121,7 @@ internal sealed class ResourceApi(
 
     /// <summary>Applies a JSON patch that withdraws a request, also after the command has been interrupted.</summary>
     public Task CleanUpAsync<T>(string name, JsonArray operations) => client.CustomObjects.PatchNamespacedCustomObjectAsync(
-        new V1Patch(operations.ToJsonString(), V1Patch.PatchType.JsonPatch), RaftCluster.Group, RaftCluster.Version, @namespace,
+        new V1Patch(operations.ToJsonString(ShortEscapes), V1Patch.PatchType.JsonPatch), RaftCluster.Group, RaftCluster.Version, @namespace,
         TypeOf<T>().PluralName, name, cancellationToken: CancellationToken.None);
 
     /// <summary>Deletes a temporary resource, also after the command has been interrupted.</summary>

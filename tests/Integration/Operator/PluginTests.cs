@@ -133,6 +133,23 @@ public sealed class PluginTests(ApiServer server) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restore_in_place_that_times_out_withdraws_its_request_and_each_run_makes_a_new_one()
+    {
+        const string Command = "restore sample --in-place --revision 5";
+        await PatchStatusAsync("raftcluster/sample", """{"bootstrapped": true, "clusterId": "c1"}""");
+        await AddStoreAsync("sample");
+
+        var (code, _, errors) = await RunAsync(server.Kubeconfig, $"{Command} --timeout 1s");
+
+        Assert.Equal(1, code);
+        Assert.Contains("the request has been withdrawn", errors, StringComparison.Ordinal);
+        var annotations = await server.KubectlAsync(["get", "raftcluster/sample", "-n", _namespace, "-o=jsonpath={.metadata.annotations}"]);
+        Assert.DoesNotContain("restore-in-place", annotations, StringComparison.Ordinal);
+        var dryRun = $"{Command} --dry-run";
+        Assert.NotEqual((await RunAsync(server.Kubeconfig, dryRun)).Output, (await RunAsync(server.Kubeconfig, dryRun)).Output);
+    }
+
+    [Fact]
     public async Task A_missing_permission_gives_one_message()
     {
         await server.KubectlAsync(["create", "serviceaccount", "nobody", "-n", _namespace]);

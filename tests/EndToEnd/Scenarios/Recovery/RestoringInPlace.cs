@@ -5,7 +5,6 @@ using Grpc.Core;
 using k8s;
 using k8s.Models;
 using Raft.EndToEnd.Tests.Backups;
-using Raft.EndToEnd.Tests.Environment;
 
 namespace Raft.EndToEnd.Tests.Scenarios.Recovery;
 

@@ -70,6 +70,24 @@ public sealed class InPlaceTests
     }
 
     [Fact]
+    public void A_request_that_was_carried_out_does_not_cancel_a_later_one()
+    {
+        var first = Propose();
+        _run.InPlace.Approve();
+        _run.Settle();
+        Assert.Contains(_run.Steps, step => step is InPlaceStep.RecordInPlace { ChangedStore: "offsite" });
+        var replaced = _run.Cluster.Status.ClusterId;
+        Propose();
+
+        _run.Cluster.SetAnnotation(Labels.RestoreInPlace, first);
+        _run.InPlace.Approve();
+        _run.Settle();
+
+        Assert.Equal(InPlaceStates.Completed, Restore.State);
+        Assert.NotEqual(replaced, _run.Cluster.Status.ClusterId);
+    }
+
+    [Fact]
     public void An_approval_applies_only_to_its_own_preview()
     {
         Propose();
