@@ -53,6 +53,7 @@ public sealed class RestoringInPlace(SampleCluster shared) : RecoveryScenario(sh
         }
         finally
         {
+            await Sample.KubectlAsync("delete", "raftusers", "--all");
             await DiscardSampleAsync();
         }
     }
