@@ -2,6 +2,7 @@
 
 using Google.Protobuf;
 using Grpc.Core;
+using Raft.KeyValue.Standby;
 using Raft.Protocol.V1;
 using Raft.Server.Authentication;
 using Raft.Server.Calls;
@@ -42,7 +43,9 @@ internal sealed class TenantsService(
     {
         var member = host.Require();
         var quota = request.Quota ?? throw new RpcException(new(StatusCode.InvalidArgument, "raftserver: the request has no quota"));
+        RefuseIfFrozen(member);
         await proposer.ProposeAsync<IMessage>(member, new() { SetQuota = quota }, context);
+        RefuseIfFrozen(member); // the freeze may precede the quota in the log
         return new() { Header = member.CompleteHeader(null) };
     }
 
@@ -52,5 +55,12 @@ internal sealed class TenantsService(
         using var view = member.Node.Store.OpenView();
         var header = new Protocol.Etcd.ResponseHeader { Revision = view.Revision };
         return Task.FromResult(new ListQuotasResponse { Header = member.CompleteHeader(header), Quotas = { view.Quotas() } });
+    }
+
+    /// <summary>A promotion or a restore in place copies the quotas right after the freeze, and would lose a later change.</summary>
+    private static void RefuseIfFrozen(RunningMember member)
+    {
+        var state = member.Node.Store.Standby;
+        RpcErrors.ThrowIfError(state.IsFrozen ? StandbyErrors.ForClients(state) : null);
     }
 }

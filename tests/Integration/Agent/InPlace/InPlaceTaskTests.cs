@@ -85,6 +85,22 @@ public sealed class InPlaceTaskTests
     }
 
     [Fact]
+    public async Task No_change_of_access_is_acknowledged_after_it_was_saved()
+    {
+        await using var scenario = await BackupScenario.StartAsync();
+        await scenario.Writers.StopAsync();
+        await scenario.BackUpAsync("first");
+        await SaveAsync(scenario);
+        var (auth, tenants) = (new Auth.AuthClient(scenario.Channel), new Tenants.TenantsClient(scenario.Channel));
+
+        var quota = await Assert.ThrowsAsync<RpcException>(() => tenants.SetQuotaAsync(new() { Quota = new() { Keys = 1 } }).ResponseAsync);
+        var role = await Assert.ThrowsAsync<RpcException>(() => auth.RoleAddAsync(new() { Name = "late" }).ResponseAsync);
+
+        Assert.Equal((StatusCode.Unavailable, StatusCode.Unavailable), (quota.StatusCode, role.StatusCode));
+        Assert.Empty((await tenants.ListQuotasAsync(new())).Quotas);
+    }
+
+    [Fact]
     public async Task Access_that_was_taken_away_does_not_return()
     {
         await using var scenario = await BackupScenario.StartAsync();
