@@ -89,11 +89,11 @@ public static partial class PemText
     /// <summary>Matches the remains of a block, but no comment.</summary>
     [GeneratedRegex(
         """
-        ^[ ]*-----(BEG|END)                                 # a marker, even a cut one
-        | (BEGIN|END)[ ](X509[ ]CRL|CERTIFICATE)(?![ ]?\w)  # a marker with other dashes
-        | ^(MI|LS0tLS1)[A-Za-z0-9+/]{55}                    # Base64 of DER or of PEM
-        | -\x00- | \u2D2D                                   # UTF-16 within UTF-8, and the reverse
-        | [\x01-\x08\p{Co}]                                 # binary data
+        ^[ ]*-----(BEG|END)                                           # a marker, even a cut one
+        | ^[^\#\n]*(BEGIN|END)[ ](X509[ ]CRL|CERTIFICATE)(?![ ]?\w)   # a marker with other dashes
+        | ^(MI|LS0tLS1)[A-Za-z0-9+/]{55}                              # Base64 of DER or of PEM
+        | -\x00- | \u2D2D                                             # UTF-16 within UTF-8, and the reverse
+        | [\x01-\x08\p{Co}]                                           # binary data
         """,
         RegexOptions.Multiline | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex RestOfBlock();

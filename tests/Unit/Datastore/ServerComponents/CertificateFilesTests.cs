@@ -135,6 +135,7 @@ public sealed class CertificateFilesTests : IDisposable
     [InlineData("pem from Windows", "pem from Windows")]
     [InlineData("pem between comments", "pem between comments")]
     [InlineData("pem with its CA", "pem")]
+    [InlineData("pem", "pem after a copy that is commented out")]
     [InlineData("utf-16", "utf-16")]
     public async Task Joined_revocation_lists_are_read_whole(string first, string second)
     {
@@ -304,6 +305,7 @@ public sealed class CertificateFilesTests : IDisposable
                     "pem after text" => "Certificate Revocation List (CRL):\n    Version 2 (0x1)\n" + pem,
                     "pem from Windows" => "\uFEFF" + pem.ReplaceLineEndings("\r\n"),
                     "pem between comments" => $"#------BEGIN team A------\n{pem}# --END of team A\n",
+                    "pem after a copy that is commented out" => $"# {pem.TrimEnd().ReplaceLineEndings("\n# ")}\n{pem}",
                     "pem with its CA" => $"{_authority.Certificate.ExportCertificatePem()}\n{pem}",
                     "pem from a chat" => pem.Replace("-----", "\u2014\u2013", StringComparison.Ordinal),
                     "pem without markers" => Convert.ToBase64String(list, Base64FormattingOptions.InsertLineBreaks),
