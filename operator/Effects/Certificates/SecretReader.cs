@@ -48,15 +48,13 @@ internal static class SecretReader
     /// <summary>Returns the SHA-256 digest of a certificate, in hexadecimal.</summary>
     public static string Digest(X509Certificate2 certificate) => Convert.ToHexStringLower(SHA256.HashData(certificate.RawData));
 
-    /// <summary>Returns the certificates in the given Secret entry, or an empty list if the entry is missing or invalid.</summary>
+    /// <summary>Returns the certificates in the given Secret entry. Like a member, it skips damaged blocks.</summary>
     public static IReadOnlyList<X509Certificate2> Certificates(V1Secret secret, string key)
     {
         if (secret.Data is null || !secret.Data.TryGetValue(key, out var pem))
             return [];
 
-        // In a chain, the position of a certificate has a meaning.
-        var certificates = PemCertificates.Parse(PemText.Decode(pem));
-        return certificates.Damage is null || key == "ca.crt" ? [.. certificates.All] : [];
+        return [.. PemCertificates.Parse(PemText.Decode(pem)).All];
     }
 
     private static CertificateView? View(V1Secret secret, string key)

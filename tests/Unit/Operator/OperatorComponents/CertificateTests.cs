@@ -33,6 +33,16 @@ public sealed class CertificateTests
     }
 
     [Fact]
+    public void A_damaged_block_after_a_certificate_does_not_hide_it()
+    {
+        var authority = CertificateFactory.CreateAuthority("one", Now, TimeSpan.FromDays(100));
+        var content = Encoding.UTF8.GetBytes($"{authority.CertificatePem}\n-----BEGIN CERTIFICATE-----\nMIIB\n");
+        var secret = new V1Secret { Metadata = new() { Name = "own" }, Data = new Dictionary<string, byte[]> { ["tls.crt"] = content } };
+
+        Assert.NotNull(SecretReader.Read(secret).Certificate);
+    }
+
+    [Fact]
     public void Invalid_certificates_in_a_secret_count_as_missing()
     {
         var authority = CertificateFactory.CreateAuthority("one", Now, TimeSpan.FromDays(100));
