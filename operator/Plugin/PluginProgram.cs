@@ -2,7 +2,7 @@
 
 using System.CommandLine;
 using System.CommandLine.Help;
-using System.Runtime.InteropServices;
+using Raft.Client.Commands;
 using Raft.Operator.Api;
 using Raft.Operator.Plugin.Commands;
 using Raft.Operator.Plugin.Runtime;
@@ -46,21 +46,9 @@ internal static class PluginProgram
             : parsed.CommandResult.Command == ctl ? "the arguments for etcdctl must follow --."
             : parsed.Errors[^1].Message;
         if (problem is null)
-            return await InvokeAsync(parsed);
+            return await HangUp.InvokeAsync(parsed);
 
         await Console.Error.WriteLineAsync($"error: {problem} See --help.");
         return 1;
-    }
-
-    /// <summary>The library handles only SIGINT and SIGTERM. A closed terminal must not leave a client key behind either.</summary>
-    private static async Task<int> InvokeAsync(ParseResult parsed)
-    {
-        using var stop = new CancellationTokenSource();
-        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
-        {
-            signal.Cancel = true;
-            stop.Cancel();
-        });
-        return await parsed.InvokeAsync(cancellationToken: stop.Token);
     }
 }

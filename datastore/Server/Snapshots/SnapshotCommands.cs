@@ -46,8 +46,8 @@ internal static class SnapshotCommands
                 throw new SettingException(string.Join(' ', parsed.Errors.Select(problem => problem.Message)));
             }
 
-            return await parsed.InvokeAsync(
-                new InvocationConfiguration { EnableDefaultExceptionHandler = false, Output = output, Error = error });
+            return await HangUp.InvokeAsync(
+                parsed, new InvocationConfiguration { EnableDefaultExceptionHandler = false, Output = output, Error = error });
         }
         catch (SettingException problem)
         {

@@ -27,4 +27,23 @@ public sealed class HangUpTests
         Assert.Equal(exitCode, await restore.WaitForExitAsync());
         Assert.Equal(exitCode == 0 ? "restored.db" : "", string.Join(' ', folder.GetFileSystemInfos().Select(static entry => entry.Name)));
     }
+
+    [Fact]
+    public async Task The_status_of_a_snapshot_removes_its_copy_of_the_data()
+    {
+        await using var scenario = await BackupScenario.StartAsync();
+        await scenario.FillAsync(mebibytes: 48);
+        await scenario.BackUpAsync("one");
+        var file = Path.Combine(scenario.Cluster.Folder, "restored.db");
+        await CommandRun.OfAsync(CommandRun.VariablesOf(scenario), ["restore", file]);
+        var scratch = Directory.CreateDirectory(Path.Combine(scenario.Cluster.Folder, "scratch"));
+        string[] arguments = ["--default-signal=HUP", scenario.Cluster.Program.Path, "snapshot", "status", file];
+        await using var status = ChildProcess.Start("env", arguments, [new("TMPDIR", scratch.FullName)]);
+        await Until.TrueAsync("the copy has begun", () => scratch.GetDirectories().Length > 0);
+
+        await status.SendSignalAsync("HUP");
+
+        Assert.Equal(0, await status.WaitForExitAsync());
+        Assert.Empty(scratch.GetDirectories());
+    }
 }
