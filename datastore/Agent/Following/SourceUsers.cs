@@ -2,6 +2,7 @@
 
 using System.Globalization;
 using Grpc.Core;
+using Raft.Agent.Members;
 using Raft.Client;
 using Raft.Client.Reading;
 using Raft.Protocol.Etcd;
@@ -57,22 +58,9 @@ internal sealed class SourceUsers(SourceCluster source)
         catch (RpcException error) when (error.IsDenied())
         {
             // Early releases of 3.4 check a token in any case.
-            return await AcceptsLoginsAsync(member, stop);
+            return await LoginProbe.AcceptsLoginsAsync(member, SourceCluster.Options(stop));
         }
     });
-
-    private static async Task<bool> AcceptsLoginsAsync(CallInvoker member, CancellationToken stop)
-    {
-        try
-        {
-            await new Auth.AuthClient(member).AuthenticateAsync(new(), SourceCluster.Options(stop));
-            return true;
-        }
-        catch (RpcException error) when (error.IsAuthenticationOff() || error.IsDenied())
-        {
-            return error.IsDenied();
-        }
-    }
 
     /// <summary>Returns null if the member does not have the metric, or does not serve it.</summary>
     private async Task<ulong?> ReadRevisionMetricAsync(CancellationToken stop)

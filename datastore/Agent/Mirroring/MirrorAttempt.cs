@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Grpc.Core;
 using Raft.Agent.Members;
 using Raft.AgentApi;
 using Raft.Client;
@@ -48,7 +47,7 @@ internal sealed class MirrorAttempt(
     private async Task<MirrorCheckpoint> CreateCheckpointAsync()
     {
         var header = await _range.ReadHeaderAsync(source.Invoker, source.Options);
-        if (task.IsAuthenticationUndecided == true && await SourceRequiresLoginAsync())
+        if (task.IsAuthenticationUndecided == true && await LoginProbe.AcceptsLoginsAsync(source.Invoker, source.Options))
         {
             throw new AgentException(
                 AgentFailureReason.AuthenticationUndecided,
@@ -57,20 +56,6 @@ internal sealed class MirrorAttempt(
         }
 
         return new(MirrorCheckpoint.CurrentVersion, header.ClusterId, _prefix);
-    }
-
-    /// <summary>Any release of etcd answers a login without a user, also for a caller who lacks the root role.</summary>
-    private async Task<bool> SourceRequiresLoginAsync()
-    {
-        try
-        {
-            await source.Auth.AuthenticateAsync(new(), source.Options);
-            return true;
-        }
-        catch (RpcException error) when (error.IsAuthenticationOff() || error.IsDenied())
-        {
-            return !error.IsAuthenticationOff();
-        }
     }
 
     /// <summary>Rejects a source that has been replaced or reset, because the target may then hold the only copy of the data.</summary>
