@@ -152,8 +152,10 @@ public sealed class MethodTableTests : IDisposable
         foreach (var method in Methods.Where(method => method is not { Service: "etcdserverpb.Auth", Kind: not MethodKind.Read }))
         {
             var refusal = method.Name == "LeaseKeepAlive" ? NodeError.RenewalsStopped.Message : StandbyErrors.Frozen.Message;
+            // A standby accepts quotas, but a frozen source would lose them at the promotion.
+            var isRefused = method.Has(MethodTraits.NotOnStandby) || method.Name == "SetQuota";
             Assert.All(await caller.CallAsync(method), error => Assert.True(
-                error.Contains(refusal, StringComparison.Ordinal) == method.Has(MethodTraits.NotOnStandby), $"{method.ShortName}: {error}"));
+                error.Contains(refusal, StringComparison.Ordinal) == isRefused, $"{method.ShortName}: {error}"));
         }
 
         Assert.Equal("Freeze", (string?)(await _log.AwaitAsync("Standby/Change"))["target"]!["action"]);
