@@ -10,14 +10,15 @@ namespace Raft.KeyValue;
 /// <summary>The immutable store state that backs a view. A derived class can share the state among several views.</summary>
 internal class CommittedState
 {
+    private readonly IStoreCache? _cache;
     private AuthState _auth;
 
     /// <param name="ordered">A view of the ordered store.</param>
-    /// <param name="cache">The cache of current versions, if any.</param>
+    /// <param name="cache">The cache, if any.</param>
     /// <param name="auth">The most recently loaded users and roles. They are reloaded if their version does not match this state.</param>
-    public CommittedState(IOrderedReader ordered, IVersionCache? cache, AuthState auth, StoreSizes sizes)
+    public CommittedState(IOrderedReader ordered, IStoreCache? cache, AuthState auth, StoreSizes sizes)
     {
-        (Ordered, _auth) = (ordered, auth);
+        (Ordered, _cache, _auth) = (ordered, cache, auth);
         State = StoreState.Read(ordered);
         Reader = new CommittedReader(ordered, cache, State.Revision) { Sizes = sizes };
     }
@@ -27,6 +28,9 @@ internal class CommittedState
     public StoreState State { get; }
 
     public CommittedReader Reader { get; }
+
+    /// <summary>A reader for many lookups, which adds nothing to the cache.</summary>
+    public CommittedReader BulkReader => new(Ordered, _cache, State.Revision) { Sizes = Reader.Sizes, FillsCache = false };
 
     public IRangeCountCache? Counts { get; init; }
 

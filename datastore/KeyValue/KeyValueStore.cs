@@ -37,7 +37,7 @@ namespace Raft.KeyValue;
 public sealed class KeyValueStore
 {
     private readonly IOrderedStore _ordered;
-    private readonly IVersionCache? _cache;
+    private readonly IStoreCache? _cache;
     private readonly SessionLimits _sessionLimits;
     private readonly Overlay _overlay = new();
     private WriteMoment _latest;
@@ -53,7 +53,7 @@ public sealed class KeyValueStore
     {
     }
 
-    internal KeyValueStore(IOrderedStore ordered, SessionLimits sessionLimits, IVersionCache? cache = null, StoreSizes? sizes = null)
+    internal KeyValueStore(IOrderedStore ordered, SessionLimits sessionLimits, IStoreCache? cache = null, StoreSizes? sizes = null)
     {
         (_ordered, _sessionLimits, _cache, Sizes) = (ordered, sessionLimits, cache, sizes ?? StoreSizes.Default);
         State = StoreState.Read(ordered);

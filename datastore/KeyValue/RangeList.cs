@@ -103,9 +103,7 @@ public sealed class RangeList(
             _sorted = SortedPairs.ForList(candidates, reader, request, read, (long)IndexedPartsMax * partBytesMax);
         }
 
-        // Without the cache, because the lookups of a long list would evict all of its entries.
-        var uncached = new CommittedReader(view.Ordered, cache: null, view.Revision);
-        return _sorted.Walk(new MeteredReader(uncached, read), ReadRevision, view.Revision, from);
+        return _sorted.Walk(new MeteredReader(view.BulkReader, read), ReadRevision, view.Revision, from);
 
         RangeWalk Walk(ListPosition start) => new(reader, request, ReadRevision, view.Revision, view.CreateCounter(reader), start);
     }

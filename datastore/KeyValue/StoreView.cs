@@ -74,6 +74,9 @@ public sealed class StoreView : IDisposable
         }
     }
 
+    /// <inheritdoc cref="CommittedState.BulkReader"/>
+    internal CommittedReader BulkReader => _committed.BulkReader;
+
     internal KeySummary? Summary => _committed.Summary;
 
     private StoreState State => _committed.State;
@@ -227,10 +230,7 @@ public sealed class StoreView : IDisposable
         return hashes;
     }
 
-    /// <summary>
-    /// Lists all versions that can be read or watched, in the order of their creation. Bypasses the cache, because a full scan would evict
-    /// all of its entries.
-    /// </summary>
+    /// <summary>Lists all versions that can be read or watched, in the order of their creation.</summary>
     /// <param name="bytesMax">The approximate memory budget (see <see cref="VersionExport"/>).</param>
     /// <param name="onRead">Called for each scanned record. It can throw to cancel the enumeration.</param>
     /// <returns>The versions. Each pair is valid until the next one is read.</returns>
@@ -242,7 +242,7 @@ public sealed class StoreView : IDisposable
     /// <summary>Enumerates the current keys of a range, without checking permissions. The view must stay open in the meantime.</summary>
     public IEnumerable<Protocol.Etcd.KeyValue> Pairs(ByteString first, ByteString end)
     {
-        var reader = new CommittedReader(_committed.Ordered, cache: null, Revision);
+        var reader = BulkReader;
         using var scan = new CurrentScan(reader, new KeyRange(first, end));
         while (scan.MoveNext())
             yield return LargeValues.ToMessage(reader, new StoredPair(scan.Pair));
@@ -287,8 +287,7 @@ public sealed class StoreView : IDisposable
     internal RangeCounter? CreateCounter(MeteredReader reader) =>
         _committed is { Summary: { } summary, Counts: { } pages } ? new RangeCounter(reader, summary, pages) : null;
 
-    private VersionExport CreateExport(long bytesMax, Action onRead) =>
-        new(new CommittedReader(_committed.Ordered, cache: null, Revision), CompactedRevision, bytesMax, onRead);
+    private VersionExport CreateExport(long bytesMax, Action onRead) => new(BulkReader, CompactedRevision, bytesMax, onRead);
 
     private bool ChecksAccess(AuthIdentity? identity) => State.Auth.IsEnabled || identity is not null;
 }

@@ -120,8 +120,8 @@ public sealed record NodeOptions
     /// <summary>Whether each leader raises the cluster version by itself, so that a command can wait for that.</summary>
     public bool RaisesClusterVersion { get; init; }
 
-    /// <summary>The sizes at which the store changes its method. Only tests replace them.</summary>
-    internal StoreSizes StoreSizes { get; init; } = StoreSizes.Default;
+    /// <summary>The sizes at which the store changes its method.</summary>
+    public StoreSizes StoreSizes { get; init; } = StoreSizes.Default;
 
     /// <summary>The rules for cluster versions. Only tests replace them.</summary>
     internal VersionRules VersionRules { get; init; } = VersionRules.Standard;

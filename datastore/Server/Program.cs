@@ -71,8 +71,7 @@ ProcessMemory.Configure();
 var idleMemory = new IdleMemory(new ProcessHeap(), pauseMax: options.HeartbeatInterval, () => exit.Host?.Running?.Requests ?? 0);
 using var idleTimer = new Timer(_ => idleMemory.Check(), state: null, IdleMemory.Interval, IdleMemory.Interval);
 var memory = options.Memory;
-startLogger.MemoryDivided(
-    memory.TotalBytes >> 20, (memory.BlockCacheBytes + memory.VersionCacheBytes + memory.WriteBufferBytes) >> 20, memory.WriteBytes >> 20);
+startLogger.MemoryDivided(memory.TotalBytes >> 20, memory.CacheBytes >> 20, memory.WriteBytes >> 20);
 if (memory.TotalBytes < MemoryLimits.MinimumBytes)
 {
     startLogger.MemoryBelowMinimum(memory.TotalBytes >> 20, MemoryLimits.MinimumBytes >> 20);

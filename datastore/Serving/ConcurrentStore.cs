@@ -3,10 +3,12 @@
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
 using Raft.KeyValue.Compacting;
+using Raft.KeyValue.Layout;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Sessions;
 using Raft.KeyValue.Tenants;
 using Raft.Protocol.V1;
+using Raft.Serving.Caching;
 
 namespace Raft.Serving;
 
@@ -23,7 +25,7 @@ public sealed class ConcurrentStore : IDisposable
     private const long DefaultCacheBytes = 1024 * 1024;
 
     private readonly IOrderedStore _ordered;
-    private readonly VersionCache _cache;
+    private readonly StoreCache _cache;
     private readonly KeyValueStore _store;
     private volatile RangeCountCache _counts = new();
     private volatile KeySummaries _summaries;
@@ -53,7 +55,9 @@ public sealed class ConcurrentStore : IDisposable
     public ConcurrentStore(IOrderedStore ordered, long cacheBytes = DefaultCacheBytes, StoreSizes? sizes = null)
     {
         _ordered = ordered;
-        _cache = new VersionCache(cacheBytes);
+        sizes ??= StoreSizes.Default;
+        var history = new RecentHistory(sizes.RecentHistoryBytes, StoreState.Read(ordered).Revision);
+        _cache = new StoreCache(new VersionCache(cacheBytes), history);
         _store = new KeyValueStore(ordered, SessionLimits.Default, _cache, sizes);
         (_auth, _quotas, _standby) = (_store.Auth, _store.Quotas, _store.Standby);
         _summaries = new KeySummaries(Revision, Sizes, OpenView, RetireView);

@@ -11,10 +11,10 @@ namespace Raft.Serving;
 /// store.
 /// </summary>
 /// <param name="ordered">A view of the ordered store.</param>
-/// <param name="cache">The cache of current versions.</param>
+/// <param name="cache">The cache of current versions and recent changes.</param>
 /// <param name="auth">The current users and roles.</param>
 /// <param name="commits">The number of commits before the view was opened.</param>
-internal sealed class SharedView(IOrderedReader ordered, IVersionCache cache, AuthState auth, StoreSizes sizes, long commits)
+internal sealed class SharedView(IOrderedReader ordered, IStoreCache cache, AuthState auth, StoreSizes sizes, long commits)
     : CommittedState(ordered, cache, auth, sizes)
 {
     /// <summary>The reference count. The creator holds the initial reference.</summary>

@@ -8,7 +8,7 @@ namespace Raft.KeyValue.History;
 /// <summary>Iterates over the changes in the history, in order.</summary>
 internal sealed class ChangeScan(IStateReader reader) : IDisposable
 {
-    private readonly IForwardCursor _cursor = reader.OpenCursor();
+    private readonly IForwardCursor _cursor = reader.OpenHistoryCursor();
 
     /// <summary>Whether there is a current change. False at the end of the history.</summary>
     public bool HasCurrent { get; private set; }

@@ -3,7 +3,7 @@
 namespace Raft.KeyValue.Ports;
 
 /// <summary>
-/// The sizes at which the store changes its method. Only tests choose other ones, so that a few keys reach every path. Members with
+/// The sizes at which the store changes its method. Tests choose small ones, so that a few keys reach every path. Members with
 /// different sizes store the same data, so a size that belongs to a format, or decides the result of a log entry, cannot be listed here.
 /// </summary>
 public sealed record StoreSizes
@@ -51,6 +51,9 @@ public sealed record StoreSizes
     public int DeferredValuesMax { get; init; } = 1 << 19;
 
     // ---- History ----
+
+    /// <summary>The memory for the newest changes. A member derives it from its own memory.</summary>
+    public int RecentHistoryBytes { get; init; } = 16 * 1024;
 
     /// <summary>
     /// The number of changes that can be scanned in the time that the lookup of a version takes. A conservative value: the measured times

@@ -5,17 +5,20 @@ using Raft.KeyValue.Ports;
 
 namespace Raft.KeyValue.Reading;
 
-/// <summary>Reads committed data. Looks up current versions in the cache first.</summary>
+/// <summary>Reads committed data. Asks the cache first.</summary>
 /// <param name="ordered">The ordered store or a view of it.</param>
 /// <param name="cache">The cache, if any.</param>
 /// <param name="revision">The current revision of <paramref name="ordered"/>.</param>
-internal sealed class CommittedReader(IOrderedReader ordered, IVersionCache? cache, long revision) : IStateReader
+internal sealed class CommittedReader(IOrderedReader ordered, IStoreCache? cache, long revision) : IStateReader
 {
     public StoreSizes Sizes { get; init; } = StoreSizes.Default;
 
+    /// <summary>Whether the cache gets the records that it lacks. Many lookups would evict all of its entries.</summary>
+    public bool FillsCache { get; init; } = true;
+
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
-        var found = cache is not null && key[0] == KeyLayout.Current ? GetCached(cache, key) : ordered.Get(key);
+        var found = cache?.Get(key, revision) ?? ReadStore(key);
         value = found;
         return found is not null;
     }
@@ -26,13 +29,14 @@ internal sealed class CommittedReader(IOrderedReader ordered, IVersionCache? cac
 
     public IForwardCursor OpenValueCursor() => new Cursor(ordered.OpenValueCursor());
 
-    private byte[]? GetCached(IVersionCache cache, ReadOnlySpan<byte> key)
+    public IForwardCursor OpenHistoryCursor() =>
+        cache is null ? OpenCursor(KeyLayout.EndOf(KeyLayout.Changes)) : new Cursor(cache.OpenHistoryCursor(ordered, revision));
+
+    private byte[]? ReadStore(ReadOnlySpan<byte> key)
     {
-        if (cache.Get(key, revision) is { } cached)
-            return cached;
         var found = ordered.Get(key);
-        if (found is not null)
-            cache.Add(key, revision, found);
+        if (found is not null && FillsCache)
+            cache?.Add(key, revision, found);
         return found;
     }
 

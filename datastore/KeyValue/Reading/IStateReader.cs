@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.KeyValue.Layout;
 using Raft.KeyValue.Ports;
 
 namespace Raft.KeyValue.Reading;
@@ -20,6 +21,9 @@ internal interface IStateReader
 
     /// <inheritdoc cref="IOrderedReader.OpenCursor(byte[])"/>
     IForwardCursor OpenCursor(byte[] end) => OpenCursor();
+
+    /// <summary>Opens a cursor that seeks only changes of the history. Whether it returns later keys is unspecified.</summary>
+    IForwardCursor OpenHistoryCursor() => OpenCursor(KeyLayout.EndOf(KeyLayout.Changes));
 }
 
 /// <summary>

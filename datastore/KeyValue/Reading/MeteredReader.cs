@@ -37,6 +37,8 @@ internal sealed class MeteredReader(IStateReader reader, IReadObserver? observer
 
     public IForwardCursor OpenCursor(byte[] end) => new MeteredCursor(this, reader.OpenCursor(end));
 
+    public IForwardCursor OpenHistoryCursor() => new MeteredCursor(this, reader.OpenHistoryCursor());
+
     /// <summary>Adds a cost, such as that of lookups that the request makes later.</summary>
     public void Charge(long cost)
     {

@@ -70,7 +70,7 @@ internal sealed class RangeCounter(MeteredReader reader, KeySummary summary, IRa
     /// <summary>Yields the opposite of the effect that each change after a revision had on the count.</summary>
     private IEnumerable<int> UndoChanges(ByteString first, ByteString end, long revision)
     {
-        using var history = reader.OpenCursor(KeyLayout.EndOf(KeyLayout.Changes));
+        using var history = reader.OpenHistoryCursor();
         for (var hasCurrent = history.SeekAtOrAfter(KeyLayout.ChangeKey(new(revision + 1, 0)));
             hasCurrent && history.Key[0] == KeyLayout.Changes;
             hasCurrent = history.MoveNext())

@@ -70,6 +70,7 @@ internal static class MemberConfiguration
         TickMs = (long)options.HeartbeatInterval.TotalMilliseconds,
         UnixTimeMs = () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
         VersionCacheBytes = options.Memory.VersionCacheBytes,
+        StoreSizes = new() { RecentHistoryBytes = options.Memory.RecentHistoryBytes },
         PendingRequestsMax = (int)limits.PendingRequests.Capacity,
         PendingBytesMax = limits.PendingRequestMemory.Capacity,
         WriteBytesMax = options.Memory.WriteBytes,

@@ -33,9 +33,14 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// <summary>The memory for code, stacks and buffers of fixed size.</summary>
     private const long ProgramBytes = 64L << 20;
 
-    public long BlockCacheBytes => Cacheable / 15;
+    public long BlockCacheBytes => Cacheable / 20;
+
+    public int RecentHistoryBytes => (int)Math.Min(1L << 30, Cacheable / 60);
 
     public long VersionCacheBytes => Cacheable / 24;
+
+    /// <summary>The total of all caches and of one write buffer.</summary>
+    public long CacheBytes => BlockCacheBytes + RecentHistoryBytes + VersionCacheBytes + WriteBufferBytes;
 
     /// <summary>The size of one of the store's write buffers. Larger ones would only lengthen the flushes.</summary>
     public long WriteBufferBytes => Math.Min(128L << 20, Cacheable / 24);
@@ -59,7 +64,8 @@ internal sealed record MemoryLimits(long TotalBytes, bool IsDedicated = true)
     /// The limit for the managed heap. The rest is for the program, the block cache, the write buffers, and the two thirds of
     /// <see cref="WriteBytes"/> that RocksDB holds. The native program leaves more, because it contains no compiler.
     /// </summary>
-    public long HeapBytes => Math.Max(FloorBytes / 2, (Available * 3 / 5) + (RuntimeFeature.IsDynamicCodeCompiled ? 0 : 32L << 20));
+    public long HeapBytes =>
+        RecentHistoryBytes + Math.Max(FloorBytes / 2, (Available * 3 / 5) + (RuntimeFeature.IsDynamicCodeCompiled ? 0 : 32L << 20));
 
     public int OpenCalls => Count(Available / 4, CallBytes);
 

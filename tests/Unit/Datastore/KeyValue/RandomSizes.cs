@@ -26,6 +26,7 @@ internal static class RandomSizes
             RunKeys = Shrink(usual.RunKeys, 1, 3),
             RefinementKeys = Shrink(usual.RefinementKeys, 1, 5),
             DeferredValuesMax = Shrink(usual.DeferredValuesMax, 1, 3),
+            RecentHistoryBytes = Shrink(usual.RecentHistoryBytes, 0, 2_000),
             ChangesPerLookup = Shrink(usual.ChangesPerLookup, 0, 2),
             FoundBytesMax = Shrink(usual.FoundBytesMax, 1, 100),
             WindowRevisions = Shrink(usual.WindowRevisions, 1, 4),

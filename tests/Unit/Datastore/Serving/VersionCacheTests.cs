@@ -3,6 +3,7 @@
 using System.Buffers.Binary;
 using CsCheck;
 using Raft.KeyValue.Ports;
+using Raft.Serving.Caching;
 
 namespace Raft.Serving.Tests;
 

@@ -129,18 +129,7 @@ public sealed class SweepModelTests
         }
     }
 
-    private static List<Event> Watch(StoreView view)
-    {
-        List<Event> events = [];
-        using var scan = new ChangeScan(view.Reader);
-        for (scan.Seek(view.CompactedRevision); scan.HasCurrent; scan.MoveNext())
-        {
-            var change = new HistoryChange(scan.Position, scan.Record.ToArray()).ToEvent(view.Reader, view.CompactedRevision);
-            events.Add((change with { Previous = LargeValues.Complete(view.Reader, change.Previous) }).ToMessage(withPrevious: true));
-        }
-
-        return events;
-    }
+    private static List<Event> Watch(StoreView view) => view.Replay(view.CompactedRevision);
 
     /// <summary>Completes the compaction. Exactly the records that a reader can still need must remain.</summary>
     private static void VerifyThatNothingLeaks(HistoryModel model, SweptMember member, SweptMember unswept)

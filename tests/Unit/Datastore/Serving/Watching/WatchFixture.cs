@@ -16,7 +16,8 @@ internal sealed class WatchFixture : IDisposable
 
     public WatchFixture(WatchLimits? limits = null)
     {
-        _store = new ConcurrentStore(Disk);
+        // Without the recent history, the tests can count and damage what a watcher reads.
+        _store = new ConcurrentStore(Disk, sizes: new() { RecentHistoryBytes = 0 });
         Hub = new WatchHub(_store, limits ?? new WatchLimits());
     }
 

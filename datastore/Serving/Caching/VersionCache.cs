@@ -4,7 +4,7 @@ using Raft.KeyValue.Layout;
 using Raft.KeyValue.Ports;
 using Raft.Protocol;
 
-namespace Raft.Serving;
+namespace Raft.Serving.Caching;
 
 /// <summary>
 /// Keeps recently read and written versions in memory. Each put looks up the version that it replaces, and a cache lookup is ten times
@@ -23,7 +23,7 @@ namespace Raft.Serving;
 /// The absence of a key is never cached: compaction deletes tombstones without a new revision, and an earlier view must still
 /// find the history of such a key.
 /// </remarks>
-internal sealed class VersionCache : IVersionCache
+internal sealed class VersionCache
 {
     /// <summary>
     /// The maximum number of shards. Shards divide the hash by this number when choosing a bucket, to discard the bits that selected the

@@ -2,7 +2,7 @@
 
 using System.Buffers.Binary;
 
-namespace Raft.Serving;
+namespace Raft.Serving.Caching;
 
 /// <summary>One shard of the <see cref="VersionCache"/>. Keys are assigned to shards by hash. Thread-safe.</summary>
 /// <remarks>
