@@ -197,7 +197,7 @@ public sealed class StoreView : IDisposable
         return new HashKVResponse
         {
             Header = new ResponseHeader { Revision = Revision },
-            Hash = HistoryHash.Compute(Reader, CompactedRevision, hashed, read).Hash,
+            Hash = HistoryHash.Compute(ReadFromDisk(), CompactedRevision, hashed, read).Hash,
             CompactRevision = CompactedRevision,
             HashRevision = hashed,
         };
@@ -217,7 +217,7 @@ public sealed class StoreView : IDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(compacted, CompactedRevision);
         ArgumentOutOfRangeException.ThrowIfLessThan(revision, compacted);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(revision, Revision);
-        var (hash, keys) = HistoryHash.Compute(Reader, compacted, revision, read);
+        var (hash, keys) = HistoryHash.Compute(ReadFromDisk(), compacted, revision, read);
         return new StateHashes { Revision = revision, CompactRevision = compacted, HashKv = hash, Keys = keys };
     }
 
@@ -286,6 +286,13 @@ public sealed class StoreView : IDisposable
 
     internal RangeCounter? CreateCounter(MeteredReader reader) =>
         _committed is { Summary: { } summary, Counts: { } pages } ? new RangeCounter(reader, summary, pages) : null;
+
+    /// <summary>Returns the reader for a hash, which must find damage in the files even if the memory has an intact copy.</summary>
+    private CommittedReader ReadFromDisk()
+    {
+        Ordered.EmptyCaches();
+        return new(Ordered, cache: null, Revision) { Sizes = Reader.Sizes };
+    }
 
     private VersionExport CreateExport(long bytesMax, Action onRead) => new(BulkReader, CompactedRevision, bytesMax, onRead);
 

@@ -33,6 +33,11 @@ public interface IOrderedReader : IDisposable
     bool TryCopy(ReadOnlySpan<byte> key, Span<byte> target, long rangeKeys) =>
         Get(key) is { } value && value.Length == target.Length && value.AsSpan().TryCopyTo(target);
 
+    /// <summary>Discards what the store has cached from its files, so that the next read of each record checks the disk.</summary>
+    void EmptyCaches()
+    {
+    }
+
     /// <summary>Opens a cursor over the current contents. Position the cursor before reading from it.</summary>
     IOrderedCursor OpenCursor();
 

@@ -9,13 +9,15 @@ namespace Raft.Storage.Ordered;
 internal sealed class RocksView : IOrderedReader
 {
     private readonly Generation _generation;
+    private readonly RocksSettings _settings;
     private readonly RocksSnapshot _snapshot;
     private int _disposed;
 
     /// <param name="generation">The database. The caller has acquired a reference, which the view releases when it is disposed.</param>
-    public RocksView(Generation generation)
+    public RocksView(Generation generation, RocksSettings settings)
     {
         _generation = generation;
+        _settings = settings;
         _snapshot = generation.Database.CreateSnapshot();
     }
 
@@ -31,6 +33,8 @@ internal sealed class RocksView : IOrderedReader
         using var value = _generation.Pin(_snapshot, key, RocksSettings.IsWorthCaching(target.Length, rangeKeys));
         return value.Exists && value.Span.Length == target.Length && value.Span.TryCopyTo(target);
     }
+
+    public void EmptyCaches() => _settings.EmptyCaches();
 
     public IOrderedCursor OpenCursor() => OpenCursor(end: null);
 

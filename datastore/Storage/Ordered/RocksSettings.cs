@@ -70,6 +70,8 @@ internal sealed class RocksSettings : IDisposable
     private const string InitialBuffers = "write_buffer_size=2M;arena_block_size=1M";
 
     private readonly (string Keys, string Values) _shapes;
+    private readonly BlockCache _keyCache;
+    private readonly BlockCache _valueCache = new(ValueCacheBytes);
 
     public RocksSettings(StoreOptions options)
     {
@@ -79,7 +81,8 @@ internal sealed class RocksSettings : IDisposable
             // Small levels and merges limit the space of deleted values, and the space that a merge needs.
             $"{Stalls};write_buffer_size={options.WriteBufferBytes / 2};level0_file_num_compaction_trigger=4;"
             + "max_bytes_for_level_base=67108864;target_file_size_base=33554432;max_compaction_bytes=268435456");
-        SetCache(Keys, options.BlockCacheBytes);
+        _keyCache = new(options.BlockCacheBytes);
+        SetCache(Keys, _keyCache);
         Configure(
             Keys,
             KeyTables,
@@ -87,7 +90,7 @@ internal sealed class RocksSettings : IDisposable
             $"max_background_jobs={options.BackgroundThreads}",
             _shapes.Keys);
         NativeRocks.CompactOnDeletion(Keys, DeletionWindow, DeletionsMax);
-        SetCache(Values, ValueCacheBytes);
+        SetCache(Values, _valueCache);
         Configure(
             Values,
             ValueTables,
@@ -136,6 +139,12 @@ internal sealed class RocksSettings : IDisposable
         }
     }
 
+    public void EmptyCaches()
+    {
+        _keyCache.Empty();
+        _valueCache.Empty();
+    }
+
     /// <summary>Sets whether opening a missing database creates it.</summary>
     public void SetCreate(bool creates) => Parse(Keys, creates ? "create_if_missing=true" : "create_if_missing=false");
 
@@ -144,17 +153,17 @@ internal sealed class RocksSettings : IDisposable
     {
         NativeRocks.DestroyOptions(Keys);
         NativeRocks.DestroyOptions(Values);
+        _keyCache.Dispose();
+        _valueCache.Dispose();
         Trash.Spread(spreads: false);
     }
 
-    private static void SetCache(nint options, long bytes)
+    private static void SetCache(nint options, BlockCache cache)
     {
         var tables = NativeRocks.CreateTableOptions();
-        var cache = NativeRocks.CreateCache((nuint)bytes, expectedEntryBytes: 0);
-        NativeRocks.SetBlockCache(tables, cache);
+        NativeRocks.SetBlockCache(tables, cache.Handle);
         NativeRocks.SetBlockBasedTables(options, tables);
         NativeRocks.DestroyTableOptions(tables);
-        NativeRocks.DestroyCache(cache); // the options hold their own reference
     }
 
     private static void Configure(nint options, string[] tables, params string[] settings)

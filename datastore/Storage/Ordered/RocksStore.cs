@@ -224,7 +224,7 @@ public sealed class RocksStore : IStateStore, ISnapshotReceiver
         return new RocksCursor(generation, snapshot: null, end: null, generation.Database.ValueFamily);
     }
 
-    public IOrderedReader OpenView() => new RocksView(Acquire());
+    public IOrderedReader OpenView() => new RocksView(Acquire(), _settings);
 
     public void Write(OrderedBatch batch)
     {

@@ -70,8 +70,23 @@ internal static unsafe partial class NativeRocks
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_block_cache")]
     internal static partial void SetBlockCache(nint tables, nint cache);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_cache_create_hyper_clock")]
-    internal static partial nint CreateCache(nuint bytes, nuint expectedEntryBytes);
+    [LibraryImport(Library, EntryPoint = "rocksdb_lru_cache_options_create")]
+    internal static partial nint CreateCacheOptions();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_lru_cache_options_set_capacity")]
+    internal static partial void SetInitialCapacity(nint options, nuint bytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_lru_cache_options_set_num_shard_bits")]
+    internal static partial void SetShardBits(nint options, int bits);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_lru_cache_options_destroy")]
+    internal static partial void DestroyCacheOptions(nint options);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_cache_create_lru_opts")]
+    internal static partial nint CreateCache(nint options);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_cache_set_capacity")]
+    internal static partial void SetCapacity(nint cache, nuint bytes);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_cache_destroy")]
     internal static partial void DestroyCache(nint cache);

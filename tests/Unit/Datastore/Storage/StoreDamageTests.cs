@@ -2,9 +2,11 @@
 
 using System.Buffers.Binary;
 using System.Text;
+using Google.Protobuf;
 using Raft.KeyValue.Ports;
 using Raft.Processes;
 using Raft.Protocol;
+using Raft.Serving;
 using Raft.Storage.Ordered;
 
 namespace Raft.Storage.Tests;
@@ -47,6 +49,35 @@ public sealed class StoreDamageTests : IDisposable
 
         using var reopened = Open("s");
         Assert.True(reopened.Damage.IsFound);
+    }
+
+    [Theory]
+    [InlineData("a small value", 300)]
+    [InlineData("a small value in the history", 300)]
+    [InlineData("a large value", 100_000)]
+    public async Task A_hash_finds_a_flipped_bit_in_a_value_that_is_cached(string damaged, int bytes)
+    {
+        using var files = Open("s");
+        using var store = new ConcurrentStore(files, sizes: new() { RecentHistoryBytes = 1 << 20 });
+        var value = new byte[bytes];
+        new Random(1).NextBytes(value);
+        "<damaged>"u8.CopyTo(value.AsSpan(^9)); // the start of a large value goes into the dictionary of its file
+        var key = ByteString.CopyFromUtf8("key");
+        var transaction = store.Begin();
+        transaction.UpgradeFormat(ClusterVersion.Latest);
+        transaction.Apply(new() { Put = new() { Key = key, Value = ByteString.CopyFrom(value) } });
+        if (damaged.EndsWith("history", StringComparison.Ordinal))
+            transaction.Apply(new() { Put = new() { Key = key } });
+        store.Commit(transaction);
+        await files.FlushAsync();
+        using var view = store.OpenView();
+        view.HashKv(0);
+        Assert.Equal(value, view.Range(new() { Key = key, Revision = 2 }).Response!.Kvs[0].Value);
+
+        StoreFiles.Damage(_folder.Sub("s"), "<damaged>"u8);
+
+        Assert.Throws<StoreException>(() => view.HashKv(0));
+        Assert.True(files.Damage.IsFound);
     }
 
     [Fact]
