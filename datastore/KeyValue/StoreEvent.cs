@@ -11,7 +11,10 @@ namespace Raft.KeyValue;
 /// <param name="Type">Put or delete.</param>
 /// <param name="Revision">The revision of the change.</param>
 /// <param name="Sub">The position of the change within the revision, starting at 0.</param>
-/// <param name="Pair">The encoded <c>mvccpb.KeyValue</c>. For a delete, it contains only the key and the mod revision.</param>
+/// <param name="Pair">
+/// The encoded <c>mvccpb.KeyValue</c>. For a delete, it contains only the key and the mod revision. In an event from the history, a large
+/// value has to be loaded before use.
+/// </param>
 /// <param name="Previous">
 /// The encoded key-value pair at the previous revision, or empty if the key did not exist. A large value has to be loaded before use.
 /// </param>

@@ -18,7 +18,7 @@ internal readonly record struct HistoryChange(ChangePosition Position, ReadOnlyM
 
     public bool IsDelete => new StoredChange(Record.Span).IsDelete;
 
-    /// <summary>Creates the event for watchers.</summary>
+    /// <summary>Creates the event for watchers, without loading its large values.</summary>
     /// <param name="compacted">The compacted revision. Events up to this revision have no previous key-value pair.</param>
     public StoreEvent ToEvent(IStateReader reader, long compacted) =>
         IsDelete ? ToDeleteEvent(reader, compacted) : ToPutEvent(reader, compacted);
@@ -33,7 +33,7 @@ internal readonly record struct HistoryChange(ChangePosition Position, ReadOnlyM
 
     private StoreEvent ToPutEvent(IStateReader reader, long compacted)
     {
-        var pair = LargeValues.Complete(reader, StoredVersion.PairOf(Version.IsEmpty ? HistoryVersions.LookUp(reader, this) : Version));
+        var pair = StoredVersion.PairOf(Version.IsEmpty ? HistoryVersions.LookUp(reader, this) : Version);
         var isCreated = new StoredPair(pair.Span).CreateRevision == Position.Main;
         return new(Event.Types.EventType.Put, Position.Main, Position.Sub, pair, isCreated ? default : GetPrevious(reader, compacted));
     }

@@ -2,6 +2,7 @@
 
 using Google.Protobuf;
 using Raft.KeyValue.Layout;
+using Raft.KeyValue.Ports;
 using PairMessage = Raft.Protocol.Etcd.KeyValue;
 
 namespace Raft.KeyValue.Reading;
@@ -35,6 +36,17 @@ internal static class LargeValues
         Span<byte> key = stackalloc byte[KeyLayout.ChangeLength];
         KeyLayout.WriteChange(key, position, KeyLayout.Values);
         return reader.TryGet(key, out var pair) ? pair : throw Missing(position);
+    }
+
+    /// <summary>Copies the complete pair that a change has put straight from the store to a target of its length.</summary>
+    /// <inheritdoc cref="IOrderedReader.TryCopy" path="/param"/>
+    /// <exception cref="InvalidDataException">The pair is missing.</exception>
+    public static void Copy(IOrderedReader reader, ChangePosition position, Span<byte> target, long rangeKeys)
+    {
+        Span<byte> key = stackalloc byte[KeyLayout.ChangeLength];
+        KeyLayout.WriteChange(key, position, KeyLayout.Values);
+        if (!reader.TryCopy(key, target, rangeKeys))
+            throw Missing(position);
     }
 
     public static InvalidDataException Missing(ChangePosition position) =>

@@ -56,14 +56,11 @@ public sealed class ListPart : IDisposable
             return;
 
         var (complete, read, written) = (Allocate(Length), 0, 0);
-        Span<byte> key = stackalloc byte[KeyLayout.ChangeLength];
         foreach (var gap in _gaps)
         {
             _bytes.AsSpan(read..gap.Offset).CopyTo(complete.AsSpan(written));
             written += gap.Offset - read;
-            KeyLayout.WriteChange(key, gap.Position, KeyLayout.Values);
-            if (!reader.TryCopy(key, complete.AsSpan(written, gap.Length), rangeKeys))
-                throw LargeValues.Missing(gap.Position);
+            LargeValues.Copy(reader, gap.Position, complete.AsSpan(written, gap.Length), rangeKeys);
             (read, written) = (gap.Offset, written + gap.Length);
         }
 

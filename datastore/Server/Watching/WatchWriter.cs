@@ -96,7 +96,8 @@ internal sealed class WatchWriter(
         await using var reset = interruption.Register(context.GetHttpContext().Abort);
         MessageFrame.WritePrefix(_body, bytes);
         frame.Head.WriteTo(_body);
-        var free = BufferBytes;
+        var unwritten = bytes;
+        var free = BeginChunk(unwritten);
         foreach (var field in frame.Events)
         {
             var rest = field.AsMemory();
@@ -104,15 +105,25 @@ internal sealed class WatchWriter(
             {
                 _body.Write(rest.Span[..free]);
                 rest = rest[free..];
-                free = BufferBytes;
+                unwritten -= free;
                 await _body.FlushAsync(interruption);
                 await scheduler.YieldAsync(interruption);
+                free = BeginChunk(unwritten);
             }
 
             _body.Write(rest.Span);
             free -= rest.Length;
+            unwritten -= rest.Length;
         }
 
         await _body.FlushAsync(interruption);
+    }
+
+    /// <summary>Asks for the memory of a whole chunk, which would otherwise consist of many small blocks. Returns its size.</summary>
+    private int BeginChunk(int unwritten)
+    {
+        var bytes = Math.Min(unwritten, BufferBytes);
+        _body.GetSpan(bytes);
+        return bytes;
     }
 }

@@ -12,7 +12,7 @@ namespace Raft.Serving.Watching;
 /// An event encoded as a <c>WatchResponse.events</c> field. All watchers share the encoded bytes; there is one variant with the previous
 /// key-value pair and one without it.
 /// </summary>
-/// <param name="view">Provides a large previous value. Null if the event has none.</param>
+/// <param name="view">Provides the large values that the event refers to. Null if the event has none.</param>
 internal sealed class EncodedEvent(StoreEvent source, StoreView? view)
 {
     private const byte EventsTag = (11 << 3) | 2;
@@ -27,13 +27,13 @@ internal sealed class EncodedEvent(StoreEvent source, StoreView? view)
 
     /// <summary>Returns the encoded field, including its tag.</summary>
     public byte[] GetField(bool withPrevious) => withPrevious && !source.Previous.IsEmpty
-        ? _withPrevious ??= Encode((view is null ? source.Previous : LargeValues.Complete(view.Reader, source.Previous)).Span)
+        ? _withPrevious ??= Encode(source.Previous.Span)
         : _withoutPrevious ??= Encode(previous: default);
 
     private byte[] Encode(ReadOnlySpan<byte> previous)
     {
         var isDelete = source.Type == Event.Types.EventType.Delete;
-        var length = (isDelete ? 2 : 0) + FieldLength(source.Pair.Length) + (previous.IsEmpty ? 0 : FieldLength(previous.Length));
+        var length = (isDelete ? 2 : 0) + PairFieldLength(source.Pair.Span) + (previous.IsEmpty ? 0 : PairFieldLength(previous));
         var field = GC.AllocateUninitializedArray<byte>(FieldLength(length));
         var target = field.AsSpan();
         WriteTagAndLength(ref target, EventsTag, length);
@@ -44,19 +44,26 @@ internal sealed class EncodedEvent(StoreEvent source, StoreView? view)
             target = target[2..];
         }
 
-        WriteField(ref target, PairTag, source.Pair.Span);
+        WritePair(ref target, PairTag, source.Pair.Span);
         if (!previous.IsEmpty)
-            WriteField(ref target, PreviousTag, previous);
+            WritePair(ref target, PreviousTag, previous);
         return field;
     }
 
     private static int FieldLength(int bytes) => 1 + CodedOutputStream.ComputeLengthSize(bytes) + bytes;
 
-    private static void WriteField(ref Span<byte> target, byte tag, ReadOnlySpan<byte> bytes)
+    private static int PairFieldLength(ReadOnlySpan<byte> pair) => FieldLength(new StoredPair(pair).CompleteLength);
+
+    private void WritePair(ref Span<byte> target, byte tag, ReadOnlySpan<byte> encoded)
     {
-        WriteTagAndLength(ref target, tag, bytes.Length);
-        bytes.CopyTo(target);
-        target = target[bytes.Length..];
+        var pair = new StoredPair(encoded);
+        var length = pair.CompleteLength;
+        WriteTagAndLength(ref target, tag, length);
+        if (pair.IsReference)
+            LargeValues.Copy(view!.Ordered, pair.ValuePosition, target[..length], rangeKeys: 1);
+        else
+            encoded.CopyTo(target);
+        target = target[length..];
     }
 
     private static void WriteTagAndLength(ref Span<byte> target, byte tag, int length)
