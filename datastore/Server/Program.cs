@@ -68,6 +68,7 @@ foreach (var variable in OptionsReader.FindUnknownVariables(Environment.GetEnvir
 }
 
 ProcessMemory.Configure();
+ProcessMemory.PostponeCollections();
 var idleMemory = new IdleMemory(new ProcessHeap(), pauseMax: options.HeartbeatInterval, () => exit.Host?.Running?.Requests ?? 0);
 using var idleTimer = new Timer(_ => idleMemory.Check(), state: null, IdleMemory.Interval, IdleMemory.Interval);
 var memory = options.Memory;

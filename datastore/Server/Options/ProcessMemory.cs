@@ -11,6 +11,9 @@ internal static class ProcessMemory
     /// <summary>The heap size up to which a blocking collection takes much less than an election timeout.</summary>
     private const long SmallHeapBytes = 320L << 20;
 
+    /// <summary>What a start allocates in small objects, and at most in large ones, with a short log.</summary>
+    private const long StartBytes = 40L << 20;
+
     private const int ArenasMax = -8; // M_ARENA_MAX in malloc.h
     private const int MappedBytesMin = -3; // M_MMAP_THRESHOLD
 
@@ -42,6 +45,12 @@ internal static class ProcessMemory
             _ = SetMallocOption(MappedBytesMin, 256 * 1024);
         }
     }
+
+    /// <summary>
+    /// Postpones the first garbage collection until the member has started. Much of what a start allocates stays, so each collection
+    /// would only move it again. The runtime returns to its usual policy once the memory is used up, or at once if it lacks the memory.
+    /// </summary>
+    public static void PostponeCollections() => GC.TryStartNoGCRegion(StartBytes);
 
     /// <summary>The runtime reports three quarters of a container's limit, but all of a machine. Its threshold is in between.</summary>
     private static MemoryLimits Detect(GCMemoryInfo memory) => memory.TotalAvailableMemoryBytes < memory.HighMemoryLoadThresholdBytes
