@@ -37,13 +37,15 @@ internal sealed class CallRound(ServerKind kind, CallInput input, DirectoryInfo 
         await fixture.FillAsync();
         await cluster.WaitUntilIdleAsync(stop);
 
-        foreach (var page in Pages.Where(page => input.Kind != Inputs.Large && isSelected(page)))
+        foreach (var page in Pages.Where(page => input.Kind is Inputs.Small or Inputs.Many && isSelected(page)))
         {
             var milliseconds = await cluster.MeasureAsync(Repetitions, _ => http.GetByteArrayAsync(new Uri(page, UriKind.Relative), stop));
             record(new(new(PlainHttp, $"{page}, {input.Name}"), milliseconds));
         }
 
-        IWireClient[] clients = [new GrpcWireClient(fixture.Leader, stop), new JsonWireClient(http, stop)];
+        List<IWireClient> clients = [new GrpcWireClient(fixture.Leader, stop)];
+        if (Inputs.Basic.HasFlag(input.Kind))
+            clients.Add(new JsonWireClient(http, stop));
         foreach (var row in CallRows.All.Where(row => row.Inputs.HasFlag(input.Kind) && isSelected(row.GetTitle(input))))
         {
             foreach (var client in clients.Where(client => client.Has(row.Method)))

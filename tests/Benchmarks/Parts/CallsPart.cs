@@ -27,6 +27,9 @@ internal sealed class CallsPart(BenchmarkPlan plan, CommandPrograms programs, st
 
         {InputTable}
 
+        The inputs `pods` and `uncached` run only through gRPC. Pods change 250 times per second while they are listed. With `uncached`,
+        the keys, the history and the large values each exceed their cache in this server, but not the machine's page cache.
+
         A command is timed from the start of its process to its exit, up to five times. A row without a program's name compares
         `raft-server` with etcd, etcdctl or etcdutl. The plugin calls a real API server, which has recorded objects and no nodes.
 

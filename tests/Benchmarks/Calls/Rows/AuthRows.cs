@@ -21,17 +21,17 @@ internal static class AuthRows
         Row("RoleList", static _ => new AuthRoleListRequest()),
         Row("RoleAdd", static fixture => new AuthRoleAddRequest { Name = fixture.NewName() }),
         Row("RoleGrantPermission", NewGrant),
-        Row("UserAdd", static fixture => new AuthUserAddRequest { Name = fixture.NewName(), Password = fixture.NewName() }, Inputs.All),
-        Row("UserChangePassword", static _ => new AuthUserChangePasswordRequest { Name = WideUser, Password = Password }, Inputs.All),
+        Row("UserAdd", static fixture => new AuthUserAddRequest { Name = fixture.NewName(), Password = fixture.NewName() }, Inputs.Basic),
+        Row("UserChangePassword", static _ => new AuthUserChangePasswordRequest { Name = WideUser, Password = Password }, Inputs.Basic),
         new(Auth.Descriptor, "RoleRevokePermission", RevokePermissionAsync),
         new(Auth.Descriptor, "RoleDelete", DeleteRoleAsync),
         WithNewUser("UserGrantRole", static (trial, _, user) => trial.TimeAsync(GrantTo(user))),
         WithNewUser("UserRevokeRole", RevokeRoleAsync),
         new(Auth.Descriptor, "UserDelete", DeleteUserAsync),
-        new(Auth.Descriptor, "AuthEnable", EnableAsync) { SlowWith = Inputs.All },
-        new(Auth.Descriptor, "AuthDisable", TimeDisableAsync) { SlowWith = Inputs.All },
-        new(Auth.Descriptor, "Authenticate", AuthenticateAsync) { SlowWith = Inputs.All },
-        new(KV.Descriptor, "Range", "of one key, with a token", GetWithTokenAsync) { SlowWith = Inputs.All },
+        new(Auth.Descriptor, "AuthEnable", EnableAsync) { SlowWith = Inputs.Basic },
+        new(Auth.Descriptor, "AuthDisable", TimeDisableAsync) { SlowWith = Inputs.Basic },
+        new(Auth.Descriptor, "Authenticate", AuthenticateAsync) { SlowWith = Inputs.Basic },
+        new(KV.Descriptor, "Range", "of one key, with a token", GetWithTokenAsync) { SlowWith = Inputs.Basic },
     ];
 
     private static CallRow Row(string method, Func<Fixture, IMessage> create, Inputs slowWith = Inputs.None) =>

@@ -18,7 +18,14 @@ internal enum Inputs
     /// <summary>Large values.</summary>
     Large = 4,
 
-    All = Small | Many | Large,
+    /// <summary>The inputs that run through each interface.</summary>
+    Basic = Small | Many | Large,
+
+    /// <summary>Values of the size of a pod, which change during the rows.</summary>
+    Pods = 8,
+
+    /// <summary>Keys, history and large values that each exceed their cache.</summary>
+    Uncached = 16,
 }
 
 /// <summary>The sizes of a store and of the requests to it.</summary>
@@ -38,7 +45,9 @@ internal sealed record CallInput(Inputs Kind, int Keys, int ValueBytes, int Sing
     {
         Inputs.Small => "small",
         Inputs.Many => "many",
-        _ => "large",
+        Inputs.Large => "large",
+        Inputs.Pods => "pods",
+        _ => "uncached",
     };
 
     /// <summary>Avoids round sizes, to which a buffer or a threshold could have been tuned.</summary>
@@ -49,6 +58,8 @@ internal sealed record CallInput(Inputs Kind, int Keys, int ValueBytes, int Sing
             new(Inputs.Small, About(100), About(200), About(200), About(10), About(10)),
             new(Inputs.Many, About(30_000), About(200), About(200), About(5_000), About(700)),
             new(Inputs.Large, About(3_000), About(10_000), About(1_000_000), About(300), About(10)),
+            new(Inputs.Pods, About(5_000), About(11_000), About(200), About(10), About(10)),
+            new(Inputs.Uncached, About(250_000), About(600), About(200), About(10), About(10)),
         ];
 
         int About(int size) => random.Next(size * 4 / 5, size * 6 / 5);

@@ -11,7 +11,7 @@ internal static class CallRows
     public static IReadOnlyList<CallRow> All { get; } =
     [
         .. ReadRows.All, .. MaintenanceRows.Reading, .. WriteRows.All, .. LeaseRows.All, .. LockRows.All, .. AuthRows.All,
-        .. ExtensionRows.All, .. MaintenanceRows.Disturbing,
+        .. ExtensionRows.All, .. KubernetesRows.All, .. MaintenanceRows.Disturbing,
     ];
 
     /// <summary>The methods without a row, and the reasons.</summary>

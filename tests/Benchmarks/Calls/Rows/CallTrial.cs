@@ -23,16 +23,31 @@ internal sealed class CallTrial(MethodDescriptor method, IWireClient client)
     public Task TimeAsync(IMessage request, ByteString? until = null, Func<Task>? cause = null) => CallAsync(request, until, cause);
 
     /// <summary>Also checks that the responses together contain the expected number of items.</summary>
-    public async Task TimeAsync<TResponse>(IMessage request, long expected, Func<TResponse, long> count, ByteString? until = null)
-    {
-        var responses = await CallAsync(request, until, cause: null);
-        if (responses.Count == 0)
-            return;
+    public async Task TimeAsync<TResponse>(IMessage request, long expected, Func<TResponse, long> count, ByteString? until = null) =>
+        Check(await CallAsync(request, until, cause: null), expected, count);
 
+    /// <summary>Times several calls in a row as one, and checks the number of items in their responses.</summary>
+    public async Task TimeSeriesAsync<TResponse>(IEnumerable<IMessage> requests, long expected, Func<TResponse, long> count)
+    {
+        var encoded = requests.Select(client.Encode).ToList();
+        var responses = new List<byte[]>();
+        var watch = Stopwatch.StartNew();
+        foreach (var request in encoded)
+            responses.AddRange(await client.CallAsync(method, request, Token).ToListAsync());
+
+        _milliseconds.Add(watch.Elapsed.TotalMilliseconds);
+        Check(DecodeIfFirst(responses), expected, count);
+    }
+
+    private void Check<TResponse>(List<IMessage> responses, long expected, Func<TResponse, long> count)
+    {
         var actual = responses.Cast<TResponse>().Sum(count);
-        if (actual != expected)
+        if (responses.Count > 0 && actual != expected)
             throw new InvalidOperationException($"{method.FullName} through {client.Name}: expected {expected} items, got {actual}");
     }
+
+    private List<IMessage> DecodeIfFirst(List<byte[]> responses) =>
+        _milliseconds.Count == 1 ? responses.ConvertAll(response => client.Decode(method, response)) : [];
 
     private async Task<List<IMessage>> CallAsync(IMessage request, ByteString? until, Func<Task>? cause)
     {
@@ -61,7 +76,7 @@ internal sealed class CallTrial(MethodDescriptor method, IWireClient client)
         await caused;
         if (responses.Count == 0 || (end is not null && watch.IsRunning))
             throw new InvalidOperationException($"{method.FullName} through {client.Name} has ended without the expected response");
-        return _milliseconds.Count == 1 ? responses.ConvertAll(response => client.Decode(method, response)) : [];
+        return DecodeIfFirst(responses);
 
         bool IsEnd(byte[] response) => end is not null && response.AsSpan().IndexOf(end) >= 0;
     }

@@ -25,11 +25,11 @@ internal static class ExtensionRows
         new(Revisions.Descriptor, "Locate", LocateAsync),
         Row(Standby.Descriptor, "Status", new StandbyStatusRequest()),
         Row(Standby.Descriptor, "ReadPasswords", new ReadPasswordsRequest()),
-        Row(Archive.Descriptor, "Snapshot", new ArchiveSnapshotRequest(), slowWith: Inputs.All),
+        Row(Archive.Descriptor, "Snapshot", new ArchiveSnapshotRequest(), slowWith: Inputs.Basic),
         Row(Archive.Descriptor, "Position", new PositionRequest()),
         Row(Archive.Descriptor, "ReadAccess", new ReadAccessRequest()),
         new(Archive.Descriptor, "Follow", FollowAsync),
-        Row(Passwords.Descriptor, "Ensure", new EnsurePasswordRequest { User = WideUser, Password = Password }, slowWith: Inputs.All),
+        Row(Passwords.Descriptor, "Ensure", new EnsurePasswordRequest { User = WideUser, Password = Password }, slowWith: Inputs.Basic),
         Row(MemberStatus.Descriptor, "Watch", new WatchStatusRequest { Once = true }),
     ];
 

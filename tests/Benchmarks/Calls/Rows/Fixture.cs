@@ -45,6 +45,9 @@ internal sealed class Fixture(CallInput input, ReadOnlyMemory<byte> text, CallIn
     /// <summary>A revision at which all listed keys existed. Each of them has changed once since.</summary>
     public long OldRevision { get; private set; }
 
+    /// <summary>The keys under <see cref="Listed"/>, in random order.</summary>
+    public IReadOnlyList<string> ListedKeys { get; private set; } = [];
+
     public static ByteString Bytes(string value) => ByteString.CopyFromUtf8(value);
 
     /// <summary>Returns the end of the range of a prefix that ends with a slash.</summary>
@@ -80,6 +83,7 @@ internal sealed class Fixture(CallInput input, ReadOnlyMemory<byte> text, CallIn
     public async Task FillAsync()
     {
         var keys = await CreateKeysAsync(Listed, input.Keys);
+        ListedKeys = keys;
         OldRevision = (await Kv.PutAsync(new() { Key = SingleKey, Value = NewSingleValue() })).Header.Revision;
         await PutAsync(keys[..^1], lease: 0);
         await Kv.PutAsync(new() { Key = Bytes(keys[^1]), Value = LastValue });

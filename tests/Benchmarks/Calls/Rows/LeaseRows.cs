@@ -14,7 +14,7 @@ internal static class LeaseRows
         new(Lease.Descriptor, "LeaseTimeToLive", "with keys", ListKeysAsync),
         new(Lease.Descriptor, "LeaseKeepAlive", RenewAsync),
         new(Lease.Descriptor, "LeaseGrant", GrantAsync),
-        new(Lease.Descriptor, "LeaseRevoke", RevokeAsync) { Inputs = Inputs.All, SlowWith = Inputs.Many | Inputs.Large },
+        new(Lease.Descriptor, "LeaseRevoke", RevokeAsync) { Inputs = Inputs.Basic, SlowWith = Inputs.Many | Inputs.Large },
     ];
 
     private static Task ListAsync(CallTrial trial, Fixture fixture) =>

@@ -23,22 +23,26 @@ internal static class MaintenanceRows
         new(Health.Descriptor, "Watch", static (trial, _) => trial.TimeAsync(new HealthCheckRequest(), CallTrial.FirstResponse)),
         OnWholeStore("Hash", new HashRequest()),
         OnWholeStore("HashKV", new HashKVRequest()),
-        OnWholeStore("Snapshot", new SnapshotRequest()),
+        OnWholeStore("Snapshot", new SnapshotRequest(), Inputs.Uncached),
         OnWholeStore("Defragment", new DefragmentRequest()),
     ];
 
     /// <summary>These rows discard the history, or start background work that would disturb other rows.</summary>
     public static IEnumerable<CallRow> Disturbing =>
     [
-        new(Cluster.Descriptor, "MemberAdd", AddAsync) { SlowWith = Inputs.All },
-        new(Cluster.Descriptor, "MemberUpdate", UpdateAsync) { SlowWith = Inputs.All },
-        new(Cluster.Descriptor, "MemberRemove", RemoveAsync) { SlowWith = Inputs.All },
-        new(Maintenance.Descriptor, "MoveLeader", MoveLeaderAsync) { SlowWith = Inputs.All, EtcdWaitsWith = Inputs.All },
-        new(KV.Descriptor, "Compact", CompactAsync) { SlowWith = Inputs.All },
+        new(Cluster.Descriptor, "MemberAdd", AddAsync) { SlowWith = Inputs.Basic },
+        new(Cluster.Descriptor, "MemberUpdate", UpdateAsync) { SlowWith = Inputs.Basic },
+        new(Cluster.Descriptor, "MemberRemove", RemoveAsync) { SlowWith = Inputs.Basic },
+        new(Maintenance.Descriptor, "MoveLeader", MoveLeaderAsync) { SlowWith = Inputs.Basic, EtcdWaitsWith = Inputs.Basic },
+        new(KV.Descriptor, "Compact", CompactAsync) { SlowWith = Inputs.Basic },
     ];
 
-    private static CallRow OnWholeStore(string method, IMessage request) =>
-        new(Maintenance.Descriptor, method, (trial, _) => trial.TimeAsync(request)) { Inputs = Inputs.All, SlowWith = Inputs.All };
+    private static CallRow OnWholeStore(string method, IMessage request, Inputs further = Inputs.None) =>
+        new(Maintenance.Descriptor, method, (trial, _) => trial.TimeAsync(request))
+        {
+            Inputs = Inputs.Basic | further,
+            SlowWith = Inputs.Basic | further,
+        };
 
     private static string NewPeerUrl() => $"http://127.0.0.1:{FreePort.Take()}";
 

@@ -12,13 +12,13 @@ internal static class WriteRows
 
     public static IEnumerable<CallRow> All =>
     [
-        new(KV.Descriptor, "Put", static (trial, fixture) => trial.TimeAsync(Overwrite(fixture))) { Inputs = Inputs.All },
-        new(KV.Descriptor, "Put", "with the previous value", SwapAsync) { Inputs = Inputs.All },
-        new(KV.Descriptor, "Txn", "that compares and puts", CompareAndPutAsync) { Inputs = Inputs.All },
-        new(KV.Descriptor, "Txn", "of puts", PutManyAsync) { Inputs = Inputs.All },
+        new(KV.Descriptor, "Put", static (trial, fixture) => trial.TimeAsync(Overwrite(fixture))) { Inputs = Inputs.Basic },
+        new(KV.Descriptor, "Put", "with the previous value", SwapAsync) { Inputs = Inputs.Basic },
+        new(KV.Descriptor, "Txn", "that compares and puts", CompareAndPutAsync) { Inputs = Inputs.Basic },
+        new(KV.Descriptor, "Txn", "of puts", PutManyAsync) { Inputs = Inputs.Basic },
         new(KV.Descriptor, "Txn", "of prefix deletes", DeletePrefixesAsync) { SlowWith = NotSmall },
-        new(KV.Descriptor, "DeleteRange", "of one key", DeleteKeyAsync) { Inputs = Inputs.All },
-        new(KV.Descriptor, "DeleteRange", "of a prefix", DeletePrefixAsync) { Inputs = Inputs.All, SlowWith = NotSmall },
+        new(KV.Descriptor, "DeleteRange", "of one key", DeleteKeyAsync) { Inputs = Inputs.Basic },
+        new(KV.Descriptor, "DeleteRange", "of a prefix", DeletePrefixAsync) { Inputs = Inputs.Basic, SlowWith = NotSmall },
     ];
 
     private static PutRequest Overwrite(Fixture fixture) => new() { Key = SingleKey, Value = fixture.NewSingleValue() };
