@@ -9,9 +9,12 @@ namespace Raft.Agent.RollingBack;
 /// Records the deletions under the prefix. A key that was changed after the request has a higher mod revision, but a deleted key leaves
 /// nothing that a transaction could compare.
 /// </summary>
-internal sealed class DeletionFollower(LiveCluster cluster, ScratchTables tables, CancellationToken cancellationToken)
+internal sealed class DeletionFollower(LiveCluster cluster, ScratchTables tables, CancellationToken cancellationToken) : IAsyncDisposable
 {
     private const int PartBytes = 1024 * 1024;
+
+    /// <summary>Stays open, because a new watch for each batch would need a connection, and would read the history.</summary>
+    private RevisionWatch? _watch;
 
     /// <summary>The revision up to which all relevant deletions have been recorded.</summary>
     public long Covered { get; set; }
@@ -33,12 +36,7 @@ internal sealed class DeletionFollower(LiveCluster cluster, ScratchTables tables
         if (current <= Covered)
             return true;
 
-        await using var watch = new RevisionWatch(cluster.Members, cluster.Range, Covered + 1, cluster.ReadHeaderAsync, cancellationToken)
-        {
-            OnlyDeletions = true,
-            PartMax = (int.MaxValue, PartBytes),
-            Retry = LiveCluster.Retry,
-        };
+        var watch = await WatchAsync();
         try
         {
             for (; Covered < current; Covered = watch.Revision)
@@ -53,5 +51,23 @@ internal sealed class DeletionFollower(LiveCluster cluster, ScratchTables tables
         {
             return false;
         }
+    }
+
+    public ValueTask DisposeAsync() => _watch?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    /// <summary>Returns a watch that continues after <see cref="Covered"/>, which the archive may have advanced.</summary>
+    private async Task<RevisionWatch> WatchAsync()
+    {
+        if (_watch?.Revision == Covered)
+            return _watch;
+
+        await DisposeAsync();
+        _watch = new(cluster.Members, cluster.Range, Covered + 1, cluster.ReadHeaderAsync, cancellationToken)
+        {
+            OnlyDeletions = true,
+            PartMax = (int.MaxValue, PartBytes),
+            Retry = LiveCluster.Retry,
+        };
+        return _watch;
     }
 }

@@ -47,7 +47,7 @@ internal sealed class PrefixRollback(
             using var members = task.Members.OpenAll();
             using var tables = new ScratchTables(directory.FullName);
             var cluster = new LiveCluster(members, task, cancellationToken);
-            var deletions = new DeletionFollower(cluster, tables, cancellationToken);
+            await using var deletions = new DeletionFollower(cluster, tables, cancellationToken);
             await PlanAsync(cluster, tables, deletions, Path.Combine(directory.FullName, "backup"), cancellationToken);
 
             var batches = new WriteBatches(cluster, tables, Progress.RequestedRevision!.Value);

@@ -3,6 +3,7 @@
 using Google.Protobuf;
 using Raft.Agent.Tests.Harness;
 using Raft.AgentApi;
+using Raft.Processes;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Pair = Raft.Protocol.Etcd.KeyValue;
@@ -69,6 +70,8 @@ internal static class RollbackScenario
             Store = hasArchive ? scenario.Store : null,
             IsArchiving = hasArchive,
         };
+
+    public static RollbackTask Through(this RollbackTask task, TcpRelay relay) => task with { Members = new([new("relay", relay.Url)]) };
 
     public static async Task<RollbackReport> RollBackAsync(this BackupScenario scenario, RollbackTask task) =>
         (await scenario.SucceedAsync(task)).Rollback!;

@@ -230,10 +230,17 @@ public sealed class RollbackTests(ITestOutputHelper output)
     public async Task Reports_what_it_has_written_if_a_compaction_stops_it()
     {
         await using var scenario = await BackupScenario.StartAsync();
-        var running = scenario.RunAsync(await RequestSlowRollbackAsync(scenario));
+        await using var relay = new TcpRelay(scenario.Cluster.Members[0].ClientPort);
+        var task = await RequestSlowRollbackAsync(scenario);
+        var running = scenario.RunAsync(task.Through(relay));
         await Until.TrueAsync("a key is back", async () => await scenario.CountAsync() > 0);
         while (!running.IsCompleted)
+        {
+            // Only a watch that reconnects needs the history. The first connection carries the writes.
+            var watches = relay.Connections.Skip(1).ToList();
             await scenario.CompactAsync();
+            watches.ForEach(watch => watch.Break());
+        }
 
         var result = await running;
         Assert.Equal(
