@@ -2,6 +2,7 @@
 
 using System.Security.Cryptography;
 using Raft.Backup.Bolt;
+using Raft.KeyValue.Ports;
 using Raft.Node.Ports;
 using Raft.Storage.Ordered;
 
@@ -19,10 +20,12 @@ public sealed class SnapshotFile : IDisposable
 
     private readonly string _path;
     private readonly FileStream _file;
-    private readonly bool _isEtcd;
 
     private SnapshotFile(string path, FileStream file, bool isEtcd, byte[] sha256) =>
-        (_path, _file, _isEtcd, Sha256) = (path, file, isEtcd, Convert.ToHexStringLower(sha256));
+        (_path, _file, IsEtcd, Sha256) = (path, file, isEtcd, Convert.ToHexStringLower(sha256));
+
+    /// <summary>Whether the file is in etcd's format.</summary>
+    public bool IsEtcd { get; }
 
     /// <summary>SHA-256 checksum of the content.</summary>
     public string Sha256 { get; }
@@ -60,22 +63,24 @@ public sealed class SnapshotFile : IDisposable
     /// <exception cref="SnapshotException">The content is invalid.</exception>
     public async Task LoadAsync(RocksStore store, CancellationToken cancellationToken)
     {
-        if (!_isEtcd)
+        if (IsEtcd)
         {
-            using var received = store.Begin();
-            await UnpackAsync(received);
-            store.Install(received);
+            Import(store, cancellationToken);
             return;
         }
 
-        try
-        {
-            EtcdSnapshotImport.Run(_file, store, cancellationToken);
-        }
-        catch (InvalidDataException error)
-        {
-            throw new SnapshotException($"Cannot import the snapshot '{_path}': {error.Message}", error);
-        }
+        using var received = store.Begin();
+        await UnpackAsync(received);
+        store.Install(received);
+    }
+
+    /// <summary>Loads a file in etcd's format into memory. Tiny records need up to ten times their size in the file.</summary>
+    /// <exception cref="SnapshotException">The content is invalid.</exception>
+    public IOrderedStore LoadIntoMemory()
+    {
+        var records = new ImportedRecords();
+        Import(records, CancellationToken.None);
+        return records;
     }
 
     /// <summary>Extracts the snapshot files into a staging directory.</summary>
@@ -87,6 +92,18 @@ public sealed class SnapshotFile : IDisposable
     }
 
     public void Dispose() => _file.Dispose();
+
+    private void Import(IOrderedStore store, CancellationToken cancellationToken)
+    {
+        try
+        {
+            EtcdSnapshotImport.Run(_file, store, cancellationToken);
+        }
+        catch (InvalidDataException error)
+        {
+            throw new SnapshotException($"Cannot import the snapshot '{_path}': {error.Message}", error);
+        }
+    }
 
     /// <exception cref="SnapshotException">The file is not in either format.</exception>
     private static async Task<bool> IsEtcdAsync(string path, FileStream file)

@@ -157,8 +157,8 @@ internal static class SnapshotCommands
         form.AcceptOnlyFromAmong("simple", "json", "table", "fields");
         var command = new Command(
             "status",
-            "Prints the hash, revision, key count and size of a snapshot. Requires enough space to extract the snapshot in the "
-            + "temporary directory.")
+            "Prints the hash, revision, key count and size of a snapshot. Except for a small file in etcd's format, requires enough "
+            + "space to extract the snapshot in the temporary directory.")
         {
             file,
             skip,
@@ -166,7 +166,7 @@ internal static class SnapshotCommands
         };
         command.SetAction(async (parsed, _) =>
         {
-            var status = await SnapshotStatus.ReadAsync(parsed.GetValue(file)!, parsed.GetValue(skip));
+            var status = await SnapshotStatus.ReadAsync(parsed.GetValue(file)!, parsed.GetValue(skip), SnapshotStatus.InMemoryBytesMax);
             await output.WriteLineAsync(status.Write(parsed.GetValue(form)!));
         });
         return command;

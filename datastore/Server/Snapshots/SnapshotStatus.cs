@@ -7,8 +7,10 @@ using Google.Protobuf;
 using Raft.Backup;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
+using Raft.KeyValue.Ports;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Options;
 using Raft.Storage.Ordered;
 
 namespace Raft.Server.Snapshots;
@@ -18,30 +20,24 @@ namespace Raft.Server.Snapshots;
 /// <param name="Bytes">Size of the file in bytes.</param>
 internal sealed record SnapshotStatus(uint Hash, long Revision, long Keys, long Bytes)
 {
-    /// <summary>
-    /// Reads a snapshot. Requires space for a copy in the temporary directory, because the hash is computed from a store.
-    /// </summary>
+    /// <summary>The size of the largest file whose records fit into a modest part of the memory, even if they are tiny.</summary>
+    public static long InMemoryBytesMax => Math.Min(64L << 20, ProcessMemory.Detected.TotalBytes / 64);
+
+    /// <summary>Loads a snapshot as a restore does, so that both refuse the same files, and the hash is that of a member.</summary>
+    /// <param name="inMemoryBytesMax">Larger files, and those in the format of backups, need a copy in the temporary directory.</param>
     /// <exception cref="SnapshotException">The snapshot is invalid.</exception>
     /// <exception cref="IOException">A disk operation failed.</exception>
-    public static async Task<SnapshotStatus> ReadAsync(string path, bool skipHashCheck)
+    public static async Task<SnapshotStatus> ReadAsync(string path, bool skipHashCheck, long inMemoryBytesMax)
     {
         using var snapshot = await SnapshotFile.OpenAsync(path, skipHashCheck);
-        var folder = Directory.CreateTempSubdirectory("raft-snapshot-");
         try
         {
-            using var store = RocksStore.Open(
-                folder.CreateSubdirectory("store").FullName, folder.CreateSubdirectory("staging").FullName, new StoreOptions());
-            await snapshot.LoadAsync(store, CancellationToken.None);
-            using var view = new KeyValueStore(store).OpenView();
-            return Of(view, snapshot.LengthBytes);
+            var fitsInMemory = snapshot.IsEtcd && snapshot.LengthBytes <= inMemoryBytesMax;
+            return fitsInMemory ? ReadInMemory(snapshot) : await ReadOnDiskAsync(snapshot);
         }
         catch (InvalidDataException error)
         {
             throw new SnapshotException($"Cannot read the data of the snapshot '{path}': {error.Message}", error);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
         }
     }
 
@@ -55,8 +51,31 @@ internal sealed record SnapshotStatus(uint Hash, long Revision, long Keys, long 
         _ => string.Join(", ", Cells()),
     };
 
-    private static SnapshotStatus Of(StoreView view, long bytes)
+    private static SnapshotStatus ReadInMemory(SnapshotFile snapshot)
     {
+        using var store = snapshot.LoadIntoMemory();
+        return Of(store, snapshot.LengthBytes);
+    }
+
+    private static async Task<SnapshotStatus> ReadOnDiskAsync(SnapshotFile snapshot)
+    {
+        var folder = Directory.CreateTempSubdirectory("raft-snapshot-");
+        try
+        {
+            using var store = RocksStore.Open(
+                folder.CreateSubdirectory("store").FullName, folder.CreateSubdirectory("staging").FullName, new StoreOptions());
+            await snapshot.LoadAsync(store, CancellationToken.None);
+            return Of(store, snapshot.LengthBytes);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    private static SnapshotStatus Of(IOrderedStore store, long bytes)
+    {
+        using var view = new KeyValueStore(store).OpenView();
         var first = ByteString.CopyFrom(0);
         var keys = view.Range(
             new RangeRequest { Key = first, RangeEnd = first, CountOnly = true },
