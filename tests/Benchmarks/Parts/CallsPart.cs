@@ -22,6 +22,7 @@ internal sealed class CallsPart(BenchmarkPlan plan, CommandPrograms programs, st
         One client calls the leader of three members without TLS, over HTTP/2 for gRPC and HTTP/1.1 otherwise. It encodes requests
         before the clock starts, and decodes responses after it has stopped.
         A row is the median of {CallRound.Repetitions} calls after a first one, or of {CallRound.SlowRepetitions} for slow calls.
+        A first round with each server only warms up the client.
         Each input has a cluster of its own, with `{CallRound.OperationsFlag}`.
         Sizes and contents are seeded, values are parts of pods in JSON, and each listed key has two versions.
 
@@ -47,6 +48,10 @@ internal sealed class CallsPart(BenchmarkPlan plan, CommandPrograms programs, st
 
     public async Task<PartReport> RunAsync()
     {
+        // The client compiles its code during its first rounds, which would slow the server that runs first.
+        foreach (var kind in plan.Servers)
+            await new CallRound(kind, CallInput.All[0], plan.Data, stop).RunAsync(IsSelected, record: static _ => { });
+
         foreach (var input in CallInput.All)
         {
             foreach (var kind in plan.Alternate(Rounds))
