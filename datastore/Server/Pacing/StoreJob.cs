@@ -28,7 +28,7 @@ internal sealed class StoreJob(
     public async Task<T> RunAsync<T>(Func<T> work)
     {
         await Task.Delay(Pause, time, cancellation);
-        return await Task.Factory.StartNew(
+        return await LongWork.RunAsync(
             () =>
             {
                 _sliceStart = (Age, readThreadClock());
@@ -36,7 +36,7 @@ internal sealed class StoreJob(
                 EndSlice();
                 return result;
             },
-            cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            cancellation);
     }
 
     /// <inheritdoc cref="RunAsync{T}"/>

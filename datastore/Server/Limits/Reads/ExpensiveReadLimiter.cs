@@ -111,7 +111,7 @@ internal sealed class ExpensiveReadLimiter(LimitTable limits, Func<ulong> getCom
     private Task<T> StartThread<T>(Func<T> work)
     {
         Interlocked.Increment(ref _threads);
-        return Task.Factory.StartNew(Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        return LongWork.RunAsync(Run, CancellationToken.None);
 
         T Run()
         {

@@ -68,8 +68,7 @@ internal sealed class WriteMeter(ServerOptions options, LimitTable table, TimePr
         var started = time.GetTimestamp();
         try
         {
-            var (cost, work) = await Task.Factory.StartNew(
-                () => Read(node, MeasureWithWork), ended, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            var (cost, work) = await LongWork.RunAsync(() => Read(node, MeasureWithWork), ended);
             var completion = new Completion();
             _ = PassTurnAsync(turn, node, started, completion.Task, work);
             return (cost, completion);
