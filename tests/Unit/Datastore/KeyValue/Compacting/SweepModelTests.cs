@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.KeyValue.History;
 using Raft.KeyValue.Layout;
 using Raft.KeyValue.Ports;
-using Raft.KeyValue.Reading;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using static Raft.KeyValue.Tests.TestCommands;
