@@ -14,7 +14,7 @@ internal interface IStoreCache
     /// <summary>Offers a record that a view at the given revision has read from the ordered store. The cache may ignore it.</summary>
     void Add(ReadOnlySpan<byte> key, long revision, ReadOnlySpan<byte> record);
 
-    /// <summary>Opens a cursor for the history up to the given revision. It reads the changes that the cache lacks from the store.</summary>
+    /// <summary>Opens a cursor for the history up to the given revision. It reads what the cache lacks from the store.</summary>
     IOrderedCursor OpenHistoryCursor(IOrderedReader ordered, long revision);
 
     /// <summary>Applies a sorted batch to the cache. Must be called before the batch is written to the ordered store.</summary>

@@ -11,7 +11,7 @@ namespace Raft.Serving.Caching;
 /// </remarks>
 internal sealed class ChangeRing(int bytes)
 {
-    /// <summary>The memory per slot, including the 20 bytes of the slot itself. A record holds a key, and usually an earlier value.</summary>
+    /// <summary>The memory per slot, including the slot itself. A record holds a key, and usually an earlier value.</summary>
     private const int BytesPerChange = 128;
 
     private const int SlotBytes = 20;
