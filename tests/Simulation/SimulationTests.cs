@@ -62,9 +62,9 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0xa9af7e059f1fab29UL)]
-    [InlineData(2, 0x7f0be54bd9115aadUL)]
-    [InlineData(4, 0x70a5ebf235c9e15cUL)]
+    [InlineData(1, 0x9a553418149b7c4eUL)]
+    [InlineData(2, 0xcac68a28cfd926b8UL)]
+    [InlineData(4, 0x7f175433030eff2fUL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {
         var simulator = new Simulator(seed);

@@ -11,7 +11,7 @@ internal static class ProcessMemory
     /// <summary>The heap size up to which a blocking collection takes much less than an election timeout.</summary>
     private const long SmallHeapBytes = 320L << 20;
 
-    /// <summary>What a start allocates in small objects, and at most in large ones, with a short log.</summary>
+    /// <summary>The memory for the small objects of a start, and again for its large ones.</summary>
     private const long StartBytes = 40L << 20;
 
     private const int ArenasMax = -8; // M_ARENA_MAX in malloc.h
@@ -47,8 +47,8 @@ internal static class ProcessMemory
     }
 
     /// <summary>
-    /// Postpones the first garbage collection until the member has started. Much of what a start allocates stays, so each collection
-    /// would only move it again. The runtime returns to its usual policy once the memory is used up, or at once if it lacks the memory.
+    /// Postpones the first garbage collection until the member has started. Many objects of the start stay, so each collection
+    /// would only move them again. The runtime returns to its usual policy once the memory is used up, or at once if it lacks the memory.
     /// </summary>
     public static void PostponeCollections() => GC.TryStartNoGCRegion(StartBytes);
 

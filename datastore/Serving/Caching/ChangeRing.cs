@@ -45,12 +45,12 @@ internal sealed class ChangeRing(int bytes)
         return low;
     }
 
-    /// <summary>Appends a change that follows all others. Returns false if there is no room.</summary>
+    /// <summary>Appends a change that follows all others. Returns false if it does not fit.</summary>
     public bool TryAdd(ChangePosition position, ReadOnlySpan<byte> record)
     {
         if (_slots.Length == 0)
             Allocate();
-        if (End - Oldest == _slots.Length || FindRoom(record.Length) is not { } offset)
+        if (End - Oldest == _slots.Length || FindSpace(record.Length) is not { } offset)
             return false;
 
         record.CopyTo(_records.AsSpan(offset));
@@ -72,7 +72,7 @@ internal sealed class ChangeRing(int bytes)
     }
 
     /// <summary>Returns the offset for a record: after the newest one, or else at the start of the buffer. No record is split.</summary>
-    private int? FindRoom(int length)
+    private int? FindSpace(int length)
     {
         if (Oldest == End)
             return length <= _records.Length ? 0 : null;

@@ -8,7 +8,7 @@ namespace Raft.Serving.Caching;
 
 /// <summary>
 /// Iterates over the history of a view. Each change comes from the <see cref="RecentHistory"/> if it is there, and otherwise from the
-/// store. A scan can therefore enter the memory on its way, and leave it if the writer overtakes it.
+/// store. A scan can therefore begin in the store and end in memory, or return to the store if the writer overtakes it.
 /// </summary>
 /// <param name="ordered">The view of the ordered store.</param>
 /// <param name="revision">The revision of the view.</param>

@@ -8,7 +8,7 @@ namespace Raft.Storage.Rocks;
 /// <remarks>It is an LRU cache, because RocksDB's C API cannot empty its other kind, and no read can bypass a cache.</remarks>
 internal sealed class BlockCache : IDisposable
 {
-    /// <summary>Each shard has a lock of its own. It must have room for several filters, which can take some MiB each.</summary>
+    /// <summary>Each shard has a lock of its own. It must have space for several filters, which can take some MiB each.</summary>
     private const long ShardBytesMin = 12 << 20;
 
     private readonly Lock _lock = new();

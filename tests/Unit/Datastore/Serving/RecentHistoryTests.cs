@@ -14,7 +14,7 @@ using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.Serving.Tests;
 
-/// <summary>Compares what readers get through the recent history with what the ordered store alone gives them.</summary>
+/// <summary>Compares reads through the recent history with reads from the ordered store alone.</summary>
 [Trait("Cases", "scaled")]
 public sealed class RecentHistoryTests
 {
