@@ -70,7 +70,7 @@ public static class InitialState
         if (AppliedRecord.Read(store) == AppliedRecord.None)
             throw new InvalidDataException("it does not contain the state of a member");
 
-        var (earlier, fork) = ReadHistory(store);
+        var (earlier, fork) = ReadFork(store);
         var transaction = store.Begin();
         transaction.ResetForRestore(revisionBump ?? 0, keepsStandby);
         if (revisionBump is null)
@@ -84,7 +84,14 @@ public static class InitialState
         return store.Revision;
     }
 
-    private static (HistoryRecord Record, StatePosition Position) ReadHistory(ConcurrentStore store)
+    /// <summary>Returns the record of the history with which a node on this store begins.</summary>
+    public static HistoryRecord ReadHistory(IStateStore state)
+    {
+        using var view = new KeyValueStore(state).OpenView();
+        return HistoryKeeper.Read(view);
+    }
+
+    private static (HistoryRecord Record, StatePosition Position) ReadFork(ConcurrentStore store)
     {
         using var view = store.OpenView();
         return (HistoryKeeper.Read(view), view.GetPosition());

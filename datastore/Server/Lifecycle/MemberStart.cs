@@ -53,16 +53,18 @@ internal static class MemberStart
             recovered = await RestoredTerm.RaiseAsync(recovered, store, identity, connections, time);
         }
 
+        // The node dials its peers while it is being created.
         RunningMember? member = null;
+        var storedHistory = InitialState.ReadHistory(store);
+        HistoryRecord GetHistory() => member?.Node.History ?? storedHistory;
         var peers = MemberConfiguration.CreatePeerOptions(connections, options, directory) with
         {
             IsMigrating = () => member?.Node.IsMigrating ?? true,
-            Histories = new(() => Describe(member!.Node.History), Quorum.Size(identity.InitialMembers.Count)),
+            Histories = new(() => Describe(GetHistory()), Quorum.Size(identity.InitialMembers.Count)),
         };
         var inbox = new NodeInbox(
             identity.ClusterId, store, source => removed($"member {source}"),
-            source => failed(
-                LostData.CreateError(identity, options, "was started before", $"member {source}", member!.Node.History.AwaitsId)));
+            source => failed(LostData.CreateError(identity, options, "was started before", $"member {source}", GetHistory().AwaitsId)));
         var transport = new PeerTransport(peers, inbox, loggers.CreateLogger<PeerTransport>());
         var loop = new NodeLoop(options.HeartbeatInterval, log);
         var scans = Channel.CreateUnbounded<Action<Action>>();

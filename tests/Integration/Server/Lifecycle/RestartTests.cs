@@ -36,6 +36,19 @@ public sealed partial class RestartTests
             skipping.Select(method => method.ShortName).Distinct().Order());
     }
 
+    [Fact]
+    public async Task A_member_can_dial_its_peers_before_its_node_exists()
+    {
+        await using var cluster = await LocalCluster.StartAsync(size: 3);
+        var member = cluster.Members[0];
+        await member.Process!.TerminateAsync();
+
+        cluster.Restart(member);
+        await cluster.WaitUntilReadyAsync(member);
+
+        Assert.DoesNotContain("Object reference not set", member.Process.Output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
