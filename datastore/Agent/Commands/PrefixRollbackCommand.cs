@@ -62,9 +62,12 @@ internal static class PrefixRollbackCommand
             call.Print(new { Preview = preview, Rollback = result }, $"The rollback has {Describe(result.Counts)}.");
             return 0;
         }
-        catch
+        catch (Exception error)
         {
-            call.Output.Say($"Some keys may have been written. To continue, repeat it with --revision {preview.TargetRevision}.");
+            // A compaction of the later changes has also removed the target from the cluster.
+            var needsStore = error is AgentException { Reason: AgentFailureReason.SourceCompacted };
+            var store = needsStore ? ", and with a backup store that has this revision" : "";
+            call.Output.Say($"Some keys may have been written. To continue, repeat it with --revision {preview.TargetRevision}{store}.");
             throw;
         }
     }
