@@ -46,7 +46,7 @@ internal static class EtcdMembers
         }
         catch (Exception error) when (error is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            throw new InvalidDataException($"A record in the bucket '{EtcdSchema.MemberBucket}' is damaged: {error.Message}", error);
+            throw new InvalidDataException($"A record in the bucket '{EtcdSchema.MemberBucket}' is not a valid member.", error);
         }
     }
 }
