@@ -102,8 +102,14 @@ public sealed class ChildProcess : IAsyncDisposable
         return await WaitForExitAsync();
     }
 
-    /// <summary>Sends SIGSTOP.</summary>
-    public Task SuspendAsync() => SendSignalAsync("STOP");
+    /// <summary>Sends SIGSTOP, and waits for its effect. Until one thread has received the signal, all others keep running.</summary>
+    public async Task SuspendAsync()
+    {
+        await SendSignalAsync("STOP");
+        using var timeout = new CancellationTokenSource(ExitTimeout);
+        while (OperatingSystem.IsLinux() && !HasExited && !HasStoppedThread())
+            await Task.Delay(TimeSpan.FromMilliseconds(1), timeout.Token);
+    }
 
     /// <summary>Sends SIGCONT.</summary>
     public Task ResumeAsync() => SendSignalAsync("CONT");
@@ -122,6 +128,19 @@ public sealed class ChildProcess : IAsyncDisposable
         AppDomain.CurrentDomain.ProcessExit -= KillAtExit;
         await KillAsync();
         _process.Dispose();
+    }
+
+    private bool HasStoppedThread()
+    {
+        try
+        {
+            var states = Directory.GetDirectories($"/proc/{Id}/task").Select(static task => File.ReadAllText($"{task}/status"));
+            return states.Any(static state => state.Contains("(stopped)", StringComparison.Ordinal));
+        }
+        catch (IOException)
+        {
+            return false; // a thread has just ended
+        }
     }
 
     private void KillAtExit(object? sender, EventArgs exit)
