@@ -171,7 +171,7 @@ internal sealed record SimulatorCommand
     {
         var isSick = mutation?.NeedsSickMembers ?? HasSickMembers;
         var settings = isSick ? SickMemberSimulator.SettingsOf(seed) : Simulator.SettingsOf(seed);
-        var timeline = new TimelineRecorder(seed, (mutation is null ? "" : $"broken rule: {mutation.Name}; ") + settings);
+        var timeline = new TimelineRecorder(seed, RunDescription.Of(settings, isSick, mutation?.Name));
         var simulator = ISimulator.Create(isSick, seed, mutation?.Components, keepsTrace: true, timeline);
         var failure = RunFailure.Catch(simulator.Run);
         if (failure is SafetyViolationException violation)

@@ -40,6 +40,9 @@ internal sealed class Trace(Func<long> now, bool keepsText, TimelineRecorder? ti
     /// <summary>Hash of all events so far. It does not depend on the machine.</summary>
     public ulong Hash => _hash;
 
+    /// <summary>The number of the latest step of any member.</summary>
+    public long Step { get; private set; }
+
     private bool NeedsText => _text is not null || timeline is not null;
 
     /// <summary>Records the settings of the run, as the first event.</summary>
@@ -73,6 +76,16 @@ internal sealed class Trace(Func<long> now, bool keepsText, TimelineRecorder? ti
         var text = Write(EventKind.Stop, message);
         timeline?.Down(now(), member, text);
     }
+
+    public void Tick(MemberId member) => timeline?.Tick(now(), member);
+
+    /// <param name="step">The step that has begun the write.</param>
+    public void Written(MemberId member, long step) => timeline?.Written(now(), member, step);
+
+    /// <summary>A step is a run of a member's event loop. The timeline takes the causes of events from its inputs.</summary>
+    public void BeginStep(MemberId member) => timeline?.BeginStep(now(), member, ++Step);
+
+    public void EndStep() => timeline?.EndStep(now());
 
     /// <summary>Records the state of a member, if it has changed.</summary>
     public void MemberState(ConsensusStatus status)

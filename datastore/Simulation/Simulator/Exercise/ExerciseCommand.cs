@@ -66,7 +66,10 @@ internal sealed class ExerciseCommand(ConsensusRules answers, string pages, Text
             return true;
         }
 
-        var timeline = new TimelineRecorder(run.Seed, $"exercise {stage.Name}; a run {run.Description}") { OpensAtViolation = true };
+        var timeline = new TimelineRecorder(run.Seed, $"The stage {stage.Name} has failed in a run {run.Description}.")
+        {
+            OpensAtViolation = true,
+        };
         run.Execute(answers, stage.Hints.Keys, timeline);
         var page = Path.GetFullPath(Path.Combine(pages, $"{stage.Name}.html"));
         timeline.WriteHtml(page);

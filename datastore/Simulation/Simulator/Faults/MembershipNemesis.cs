@@ -100,7 +100,8 @@ internal sealed class MembershipNemesis
 
     private void Request(SimulatedMember leader, ConfigurationChangeKind kind, MemberId member)
     {
-        _cluster.Trace.Note(leader.Id, $"request to member {leader.Id}: {kind} {member}");
+        var subject = member == MemberId.None ? "" : $" {member}"; // the leader names a new member
+        _cluster.Trace.Note(leader.Id, $"request to member {leader.Id}: {kind}{subject}");
         _isWaiting = _random.Below(4) != 0; // Sometimes skip the wait, so that membership requests overlap.
         _cluster.Scheduler.Schedule(2_000, () => _isWaiting = false);
         var node = leader.Node!;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using System.Globalization;
 using Raft.Consensus;
 
 namespace Raft.Simulation.Members;
@@ -34,7 +35,12 @@ internal sealed class MembershipHistory
 
     public bool HasUnconfirmedChange => _unconfirmed.Count > 0;
 
-    public ulong NewMemberId() => ++_lastMemberId;
+    /// <summary>IDs are printed in hexadecimal. Skipping those with letters makes each member's name a number.</summary>
+    public ulong NewMemberId()
+    {
+        _lastMemberId++;
+        return ulong.Parse($"{_lastMemberId}", NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
+    }
 
     /// <summary>Whether the removal of a member was confirmed. Only then may the member stop permanently.</summary>
     public bool IsRemoved(MemberId member) => _removed.Contains(member);

@@ -16,15 +16,16 @@ internal sealed class SimulatedLog : IWriteAheadLog, ISpareLog
 {
     private readonly SimulatedMember _member;
     private readonly SegmentedLog _log;
-    private readonly Queue<(LogWrite Write, Action<LogWrite, Exception?> Completed)> _pending = new();
+    private readonly Trace _trace;
+    private readonly Queue<(LogWrite Write, Action<LogWrite, Exception?> Completed, long Step)> _pending = new();
     private readonly PendingAction _sync;
     private EntryId _discard;
     private EntryId _discarded;
     private LogFailedException? _failure;
 
-    public SimulatedLog(SimulatedMember member, SegmentedLog log, LogImage durable)
+    public SimulatedLog(SimulatedMember member, SegmentedLog log, LogImage durable, Trace trace)
     {
-        (_member, _log, Durable) = (member, log, durable);
+        (_member, _log, Durable, _trace) = (member, log, durable, trace);
         _sync = new PendingAction(member, member.Disk.DrawSyncMs, RunSync);
     }
 
@@ -73,7 +74,7 @@ internal sealed class SimulatedLog : IWriteAheadLog, ISpareLog
         }
 
         _member.Monitor.OnAppend(write);
-        _pending.Enqueue((write, completed));
+        _pending.Enqueue((write, completed, _trace.Step));
         _sync.Schedule();
     }
 
@@ -98,7 +99,7 @@ internal sealed class SimulatedLog : IWriteAheadLog, ISpareLog
     {
         if (_failure is not null)
             return;
-        var batch = new List<(LogWrite Write, Action<LogWrite, Exception?> Completed)>();
+        var batch = new List<(LogWrite Write, Action<LogWrite, Exception?> Completed, long Step)>();
         for (var writes = _pending.Count == 0 ? 0 : _member.Random.Between(1, _pending.Count); writes > 0; writes--)
             batch.Add(_pending.Dequeue());
         try
@@ -118,13 +119,14 @@ internal sealed class SimulatedLog : IWriteAheadLog, ISpareLog
                 SafetyRule.InternalInvariant, $"the log of member {_member.Id} fails: {error.Message}", _member.Id, error);
         }
 
-        foreach (var (write, completed) in batch)
+        foreach (var (write, completed, step) in batch)
         {
             if (_failure is null)
             {
                 var before = Durable.HardState;
                 Durable.Write(write);
                 SafetyChecker.CheckHardState(_member.Id, before, Durable.HardState);
+                _trace.Written(_member.Id, step);
             }
 
             completed(write, _failure);

@@ -127,7 +127,7 @@ internal sealed class SimulatedMember : INetworkHost
             var (log, recovered) = SegmentedLog.Open(_cluster.Components.Disk(Disk.Content), LogOptions, Identity);
             recovered = _cluster.Components.Recovered(recovered);
             MemberMonitor.CheckRecovered(Id, _durableAtCrash, recovered);
-            Log = new SimulatedLog(this, log, new LogImage(recovered));
+            Log = new SimulatedLog(this, log, new LogImage(recovered), _cluster.Trace);
             Monitor.OnStarting(recovered);
             var node = CreateNode(Log, recovered);
             var status = node.Status.Consensus;
@@ -240,6 +240,7 @@ internal sealed class SimulatedMember : INetworkHost
 
     private void Tick()
     {
+        _cluster.Trace.Tick(Id);
         Node!.Tick();
         if (_cluster.Settings.SlackBytes is { } slack)
             Node.ReportSpace(_cluster.Components.Space(new(RoomBytes: long.MaxValue, SpareLogBytes: slack / 2, HeldLogBytes: slack)));
@@ -271,6 +272,7 @@ internal sealed class SimulatedMember : INetworkHost
     /// <summary>Runs the event loop until it is idle, then checks the member's state.</summary>
     private void RunIterations()
     {
+        _cluster.Trace.BeginStep(Id);
         while (Node!.RunIteration())
         {
         }
@@ -294,5 +296,7 @@ internal sealed class SimulatedMember : INetworkHost
             default:
                 throw new SafetyViolationException(SafetyRule.InternalInvariant, $"member {Id} stops: {_failure.Message}", Id, _failure);
         }
+
+        _cluster.Trace.EndStep();
     }
 }

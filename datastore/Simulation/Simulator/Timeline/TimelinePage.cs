@@ -16,7 +16,7 @@ internal static partial class TimelinePage
 {
     private static readonly string[] Scripts =
     [
-        "model.js", "scale.js", "theme.js", "drawing.js", "arrows.js", "marks.js", "minimap.js", "details.js", "search.js",
+        "steps.js", "model.js", "scale.js", "theme.js", "drawing.js", "arrows.js", "marks.js", "minimap.js", "details.js", "search.js",
         "timeline.js", "controls.js",
     ];
 

@@ -17,7 +17,7 @@ namespace Raft.Simulation.Timeline;
 /// </para>
 /// </remarks>
 /// <param name="seed">The seed that replays this run.</param>
-/// <param name="description">The settings of the run, and the broken rule if there is one.</param>
+/// <param name="description">A sentence about the run, which names the broken rule if there is one.</param>
 public sealed class TimelineRecorder(ulong seed, string description)
 {
     private readonly EventBuffer _events = new();
@@ -49,6 +49,18 @@ public sealed class TimelineRecorder(ulong seed, string description)
 
     /// <summary>Records that a message was lost. A message that is neither delivered nor lost is in flight at the end of the run.</summary>
     public void Lost(long at, long message, string reason) => _events.Add("l", at, message, Word(reason));
+
+    /// <summary>Records a tick of a member's timer. Like a delivered message, it is an input of the member's next step.</summary>
+    public void Tick(long at, MemberId member) => _events.Add("t", at, Position(member));
+
+    /// <summary>Records that the disk has completed a write of an earlier step. That is an input of the member's next step.</summary>
+    public void Written(long at, MemberId member, long step) => _events.Add("w", at, Position(member), step);
+
+    /// <summary>Records that a member processes its inputs. They cause its messages and states until <see cref="EndStep"/>.</summary>
+    /// <param name="step">A number that is unique within the run.</param>
+    public void BeginStep(long at, MemberId member, long step) => _events.Add("b", at, Position(member), step);
+
+    public void EndStep(long at) => _events.Add("e", at);
 
     /// <summary>Records a member's state after an iteration has changed it.</summary>
     /// <param name="role">The member's role.</param>

@@ -93,10 +93,47 @@ public sealed class PageTests(Browser browser)
         var details = open.Page.Locator("#details");
         await Assertions.Expect(details.Locator("h2")).ToHaveTextAsync("VoteRequest 2 → 1");
         await Assertions.Expect(details).ToContainTextAsync("delivered");
-        await Assertions.Expect(details).ToContainTextAsync("Consequences at member 1");
+        await Assertions.Expect(details).ToContainTextAsync("Next at member 1");
         await details.GetByRole(AriaRole.Button).Filter(new LocatorFilterOptions { HasText = "VoteResponse 1 → 2" }).ClickAsync();
         await Assertions.Expect(details.Locator("h2")).ToHaveTextAsync("VoteResponse 1 → 2");
-        await Assertions.Expect(details).ToContainTextAsync("Sent in response to");
+        await Assertions.Expect(details).ToContainTextAsync("Cause→VoteRequest 2 → 1");
+    }
+
+    [Fact]
+    public async Task A_cause_comes_from_the_recorded_steps_and_not_from_equal_times()
+    {
+        var run = new SyntheticRun(2);
+        var (recorder, one, two) = (run.Recorder, SyntheticRun.Id(0), SyntheticRun.Id(1));
+        recorder.Sent(10, message: 1, one, two, "VoteRequest", "");
+        recorder.Sent(10, message: 2, one, two, "HeartbeatRequest", "");
+        recorder.Delivered(12, message: 1);
+        recorder.BeginStep(14, two, step: 1);
+        recorder.EndStep(14);
+        recorder.Written(90, two, step: 1);
+        recorder.BeginStep(93, two, step: 2);
+        recorder.Sent(93, message: 3, two, one, "VoteResponse", "");
+        recorder.EndStep(93);
+        recorder.Delivered(93, message: 2);
+        await using var open = await browser.OpenAsync(run);
+        var details = open.Page.Locator("#details");
+
+        await open.EvaluateAsync<object>("timeline.choose(timeline.run.messages[2])");
+        await Assertions.Expect(details).ToContainTextAsync("CauseThe disk has completed a write.The write began after→VoteRequest");
+        await Assertions.Expect(details).Not.ToContainTextAsync("HeartbeatRequest");
+        await open.EvaluateAsync<object>("timeline.choose(timeline.run.messages[0])");
+        await Assertions.Expect(details).ToContainTextAsync("Once its write was on disk→VoteResponse");
+    }
+
+    [Fact]
+    public async Task A_search_for_a_term_finds_only_that_term()
+    {
+        var run = new SyntheticRun(3);
+        foreach (var text in new[] { "term 3", "term 13", "term 30", "term 2, commit 3" })
+            run.Recorder.Note(run.Now, SyntheticRun.Id(2), text);
+        await using var open = await browser.OpenAsync(run);
+
+        Assert.Equal(1, await open.EvaluateAsync<int>("timeline.find('Term  3')"));
+        Assert.Equal(1, await open.EvaluateAsync<int>("timeline.find('2,')"));
     }
 
     [Fact]

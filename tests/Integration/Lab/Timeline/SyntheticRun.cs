@@ -15,6 +15,7 @@ internal sealed class SyntheticRun
     private readonly ulong[] _commits;
     private readonly HashSet<int> _down = [];
     private long _message;
+    private long _step;
     private ulong _term;
     private int _leader = -1;
 
@@ -113,8 +114,10 @@ internal sealed class SyntheticRun
             }
 
             Recorder.Delivered(Now, requests[receiver]);
+            Recorder.BeginStep(Now, Id(receiver), ++_step);
             received?.Invoke(receiver);
             responses.Add(Send(receiver, sender, $"{name}Response", $"term {_term}, granted"));
+            Recorder.EndStep(Now);
         }
 
         foreach (var response in responses)

@@ -6,7 +6,7 @@ Object.assign(Timeline.prototype, {
   fillHeader() {
     const { run } = this;
     element('seed').textContent = `Seed ${run.seed}`;
-    element('description').textContent = element('description').title = run.description;
+    element('description').textContent = run.description;
     const outcome = element('outcome');
     const [violation] = run.violations;
     outcome.textContent = violation ? `⚑ ${violation.rule} at ${clock(violation.at)}` : '✓ no rule violated';

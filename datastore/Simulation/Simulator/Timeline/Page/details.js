@@ -37,16 +37,29 @@ class Details {
       ['number', message.number],
     ]);
     this.fields(fieldsOf(message.detail));
-    const cause = run.causeOf(message);
-    if (cause) this.list('Sent in response to', [cause], '', message.at);
-    for (const arrival of message.arrivals) {
-      const then = run.consequences(message.to, arrival.at, arrival.order);
-      this.list(`Consequences at ${run.nameOf(message.to)}`, then, 'No change of state and no response.');
-    }
+    this.showCause(message.step);
+    for (const { step } of message.arrivals) this.showResults(step, `Next at ${run.nameOf(message.to)}`);
+  }
+
+  // A step can have several inputs, and the recording does not say which of them has decided.
+  showCause(step) {
+    if (!step) return;
+    const earlier = [...step.writers].flatMap(writer => writer.messages);
+    const others = [step.hasTick && 'A tick of the timer.', step.writers.size > 0 && 'The disk has completed a write.'].filter(Boolean);
+    const inputs = step.messages.length + others.length;
+    this.add('h3', inputs > 1 ? 'Cause: the inputs of this step' : 'Cause');
+    this.events(step.messages);
+    for (const text of inputs ? others : ['A request of a client, or the end of other work.']) this.add('p', text, 'nothing');
+    this.list('The write began after', earlier);
+  }
+
+  showResults(step, title, except) {
+    const later = [...step.continuations].flatMap(continuation => continuation.results);
+    this.list(title, step.results.filter(item => item !== except), later.length || except ? '' : 'No change of state and no message.');
+    this.list('Once its write was on disk', later);
   }
 
   showState(state) {
-    const { run } = this;
     const before = state.before ?? {};
     const row = (name, now, then) => [name, then === undefined || then === now ? `${now}` : `${then} → ${now}`, then !== undefined && then !== now];
     const role = one => (one.down === undefined ? undefined : one.down ? 'down' : Roles[one.role]);
@@ -60,9 +73,8 @@ class Details {
       row('commit', state.commit, before.commit),
       row('applied', state.applied, before.applied),
     ]);
-    const cause = run.causeOf(state);
-    this.list('Cause', cause ? [cause] : [], 'No message was received in this millisecond. The cause is a timer, a disk or a client.', state.at);
-    this.list('Consequences', run.consequences(state.member, state.at, state.order));
+    this.showCause(state.step);
+    if (state.step) this.showResults(state.step, 'In the same step', state);
   }
 
   showRun() {
@@ -97,17 +109,20 @@ class Details {
     }
   }
 
-  // Adds a list of events. `at` overrides the displayed time, for example to show when a message was received.
-  list(title, items, otherwise, at) {
+  list(title, items, otherwise) {
     if (!items.length && !otherwise) return;
     this.add('h3', title);
     if (!items.length) this.add('p', otherwise, 'nothing');
+    this.events(items);
+  }
+
+  events(items) {
     const list = this.add('ol', '', 'events');
     for (const item of items) {
       const button = this.add('button', '', `event ${item.family ?? item.type}`, this.add('li', '', '', list));
       this.add('span', this.signOf(item), `mark role-${item.type === 'state' ? Roles[item.role].toLowerCase() : item.type}`, button);
       this.add('span', this.run.titleOf(item), 'what', button);
-      this.add('time', clock(at ?? item.at), '', button);
+      this.add('time', clock(item.at), '', button);
       button.type = 'button';
       button.addEventListener('click', () => this.choose(item));
     }

@@ -17,7 +17,8 @@ function familyOf(kind) {
 }
 
 // Each item has a type, a time (at), its position in the recording (order), and a member (its lane, or Cluster).
-// A message also has: to, kind, detail, arrivals [{at, order}], losses [{at, order, reason}], and the time of its last event (end).
+// An item that a member has produced also has its step (see steps.js).
+// A message also has: to, kind, detail, arrivals [{at, order, step}], losses [{at, order, reason}], and the time of its last event (end).
 class Run {
   constructor(json) {
     this.seed = json.seed;
@@ -27,7 +28,6 @@ class Run {
     this.items = [];
     this.messages = [];
     this.states = json.members.map(() => []);
-    this.deliveries = json.members.map(() => []);
     this.elections = [];
     this.victories = [];
     this.faults = [];
@@ -47,7 +47,12 @@ class Run {
 
   read(events, words) {
     const byNumber = new Map();
-    const add = item => { this.items.push(item); return item; };
+    const steps = new Steps();
+    const add = item => {
+      this.items.push(item);
+      steps.addResult(item);
+      return item;
+    };
     events.forEach(([letter, at, ...rest], order) => {
       this.end = Math.max(this.end, at);
       switch (letter) {
@@ -56,9 +61,11 @@ class Run {
           add({ type: 'lane', at, order, member: rest[0] });
           break;
         case 'x':
+          steps.discardInputs(rest[0]);
           this.stand(add({ type: 'down', at, order, member: rest[0], text: words[rest[1]] }), { down: true });
           break;
         case 'u':
+          steps.discardInputs(rest[0]);
           this.stand(add({ type: 'up', at, order, member: rest[0], text: 'restarts' }), { down: false, role: 0 });
           break;
         case 's': {
@@ -75,10 +82,22 @@ class Run {
         case 'd': {
           const message = byNumber.get(rest[0]);
           if (!message) break;
-          message.arrivals.push({ at, order });
-          this.deliveries[message.to].push({ at, order, message });
+          message.arrivals.push({ at, order, step: steps.next(message.to) });
+          steps.next(message.to).messages.push(message);
           break;
         }
+        case 't':
+          steps.next(rest[0]).hasTick = true;
+          break;
+        case 'w':
+          steps.addWrite(rest[0], rest[1]);
+          break;
+        case 'b':
+          steps.begin(rest[0], rest[1]);
+          break;
+        case 'e':
+          steps.end();
+          break;
         case 'l':
           byNumber.get(rest[0])?.losses.push({ at, order, reason: words[rest[1]] });
           break;
@@ -150,27 +169,6 @@ class Run {
       }
     }
     return found;
-  }
-
-  // Returns the events on a member after a delivery, a timeout or a fault, until the member receives another message.
-  consequences(member, at, order, max = 12) {
-    const found = [];
-    const deliveries = this.deliveries[member] ?? [];
-    const other = deliveries[firstIndex(deliveries, one => one.order > order)];
-    for (let index = firstIndex(this.items, item => item.order > order); index < this.items.length; index++) {
-      const item = this.items[index];
-      if (item.at > at + 50 || (other && item.order > other.order) || found.length === max) break;
-      if (item.member === member) found.push(item);
-    }
-    return found;
-  }
-
-  // Returns the message that the member received just before the item, in the same millisecond, or null if there is none.
-  causeOf(item) {
-    if (item.member === Cluster) return null;
-    const deliveries = this.deliveries[item.member];
-    const cause = deliveries[firstIndex(deliveries, one => one.order > item.order) - 1];
-    return cause && cause.at === item.at ? cause.message : null;
   }
 
   titleOf(item) {

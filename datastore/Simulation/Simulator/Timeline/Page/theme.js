@@ -4,7 +4,7 @@
 
 class Theme {
   constructor() {
-    this.choice = null;
+    this.choice = document.documentElement.dataset.scheme ?? null;
     this.system = matchMedia('(prefers-color-scheme: dark)');
     this.read();
   }
