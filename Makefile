@@ -86,7 +86,7 @@ counts-update: ## rewrite the table that `make counts` checks
 ##@ Learn and check the Raft algorithm
 
 lab: ## build the lab, a web page that runs the consensus core, and open it
-## SEEDS="3 42" or none selects simulator timelines
+## SEEDS="7 42" or none selects simulator timelines
 	@SEEDS="$(SEEDS)" datastore/Simulation/Lab/build.sh --open
 
 exercise: ## write the rules yourself, in MyRules.cs, and let the simulator grade them

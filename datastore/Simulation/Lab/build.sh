@@ -5,7 +5,7 @@
 #   build.sh          compiles the consensus core and builds the page
 #   build.sh --page   builds only the page, after a change in Page/
 #   build.sh --open   also opens the page if a desktop session is available
-# SEEDS="3 42" selects the simulator timelines that the page contains. SEEDS=none omits them and does not build the simulator.
+# SEEDS="7 42" selects the simulator timelines that the page contains, in addition to one with a broken rule. SEEDS=none omits them all.
 set -euo pipefail
 CDPATH='' cd "$(dirname "$0")/../../.."
 # shellcheck source=operator/deploy/progress.sh
@@ -15,16 +15,16 @@ published=artifacts/lab/published
 runtime=$published/wwwroot/_framework
 output=artifacts/lab/raft-lab.html
 timelines=artifacts/lab/timelines
-seeds=${SEEDS:-1 3 42}
+seeds=${SEEDS:-42}
 
 record_timelines() {
-  local seed
+  local seed simulator=datastore/Simulation/Simulator/bin/Release/net10.0/Raft.Simulation
   with_progress 'compiling the simulator' dotnet build datastore/Simulation/Simulator -c Release --nologo -v quiet
   for seed in $seeds; do
     # Tolerate a failed run: the user may have broken the core on purpose, and the timeline then shows the violation.
-    datastore/Simulation/Simulator/bin/Release/net10.0/Raft.Simulation --seed "$seed" --pages "$timelines" > /dev/null ||
-      [ -f "$timelines/seed-$seed.html" ]
+    $simulator --seed "$seed" --pages "$timelines" > /dev/null || [ -f "$timelines/seed-$seed.html" ]
   done
+  $simulator --seed 42 --mutation 'half of the voters' --pages "$timelines" > /dev/null
 }
 
 complete=$published/complete # missing after an interrupted build

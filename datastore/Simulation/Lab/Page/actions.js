@@ -15,7 +15,7 @@ export function memberActions(state, id) {
     ['Crash the process', `crash ${id}`, 'k'],
     ['Cut the power: unsynced writes are lost', `power ${id}`, 'p'],
     ['Stall its disk for 2 s', `stall ${id} 2000`],
-    ['Isolate it', `cut ${id} / ${others(state, id)}`, 'i'],
+    ...state.members.length > 1 ? [['Isolate it', `cut ${id} / ${others(state, id)}`, 'i']] : [],
     ['Replace its log with a snapshot', `compact ${id}`],
     member.kind === 'learner' ? ['Promote to voter', `promote ${id}`] : ['Remove from the cluster', `remove ${id}`],
   ];

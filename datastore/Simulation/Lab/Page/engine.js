@@ -65,8 +65,10 @@ export async function unpack(packed) {
 }
 
 /** The simulator timelines that are embedded in the page. */
-export const timelines = Object.keys(files).filter(name => name.endsWith('.html'));
+export const timelines = Object.keys(files).filter(name => name.endsWith('.html')).sort((one, other) => one.length - other.length);
 
 export async function openTimeline(name) {
-  open(URL.createObjectURL(new Blob([await source(name)], { type: 'text/html' })));
+  const { scheme } = document.documentElement.dataset;
+  const page = (await source(name)).replace('<html ', scheme ? `<html data-scheme="${scheme}" ` : '<html ');
+  open(URL.createObjectURL(new Blob([page], { type: 'text/html' })));
 }

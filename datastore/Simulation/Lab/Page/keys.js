@@ -4,18 +4,18 @@
 export function listenToKeys(lab) {
   const select = id => document.querySelector(`[data-member="${id}"]`)?.focus();
   const focused = () => Number(document.activeElement?.dataset?.member);
-  const onMember = (verb, tool) => () => focused() ? lab.act(`${verb} ${focused()}`) : lab.tool(tool);
+  const onMember = (key, tool) => () => focused() ? lab.actOn(focused(), key) : lab.tool(tool);
   const keys = {
     ' ': () => lab.play(),
     ArrowLeft: () => lab.step(-1),
     ArrowRight: () => lab.step(1),
-    t: onMember('timeout', 'timeout'),
-    k: onMember('crash', 'crash'),
-    p: onMember('power', 'crash'),
-    s: () => focused() ? lab.act(`start ${focused()}`) : lab.tool('heal'),
-    i: () => focused() ? lab.act(`cut ${focused()} / ${lab.state.members.map(member => member.id).filter(id => id !== focused()).join(' ')}`) : lab.tool('split'),
+    t: onMember('t', 'timeout'),
+    k: onMember('k', 'crash'),
+    p: onMember('p', 'power'),
+    s: onMember('s', 'heal'),
+    i: onMember('i', 'split'),
     x: () => lab.tool('split'),
-    w: onMember('put WORD', 'put'),
+    w: () => focused() ? lab.act(`put WORD ${focused()}`) : lab.tool('put'),
     h: () => lab.tool('heal'),
     u: () => lab.undo(),
     n: () => lab.jump('leader'),
@@ -25,7 +25,7 @@ export function listenToKeys(lab) {
     Escape: () => document.activeElement?.blur(),
   };
   addEventListener('keydown', event => {
-    if (event.ctrlKey || event.metaKey || event.altKey || event.target.closest('input, select, dialog') || !lab.state)
+    if (event.ctrlKey || event.metaKey || event.altKey || event.target.closest('select, dialog') || !lab.state)
       return;
     const isButton = event.target.closest('button, summary');
     if (event.key === ' ' && isButton)

@@ -11,6 +11,7 @@ import { Player } from 'lab/player.js';
 import { isRecording, readRecording } from 'lab/recording.js';
 import { Run } from 'lab/run.js';
 import * as scenario from 'lab/scenario.js';
+import { switchScheme } from 'lab/scheme.js';
 import { View } from 'lab/view.js';
 
 const LOOKAHEAD_MS = 3000;
@@ -43,9 +44,13 @@ class Lab {
 
   get isEnd() { return this.experiment?.steps && this.at >= this.experiment.end; }
 
+  /** Whether the run is that of an experiment without further actions, so that its captions are true. */
+  get followsExperiment() { return !!this.experiment.steps && scenario.haveSameInput(this.scenario, scenario.parse(this.experiment.link)); }
+
   async open(experiment) {
     const parsed = scenario.parse(experiment.link);
     this.experiment = { ...experiment, end: parsed.at };
+    this.view.scrollToTop();
     await this.load({ ...parsed, at: 0 }, parsed.at || null);
   }
 
@@ -54,7 +59,7 @@ class Lab {
     closeMenu();
     this.player.isPlaying = false;
     this.scenario = parsed;
-    this.mode = parsed.rule ? 'broken' : 'intact';
+    this.mode = !parsed.rule ? 'intact' : ['intact', 'compare'].includes(parsed.mode) ? parsed.mode : 'broken';
     this.undone = [];
     this.until = until;
     this.view.reset();
@@ -75,11 +80,11 @@ class Lab {
       this.view.showInvalidLink(error.message);
       return;
     }
-    const inputOf = one => scenario.format({ ...one, at: 0, state: '' });
-    const known = experiments.find(one => inputOf(scenario.parse(one.link)) === inputOf(parsed));
+    const known = experiments.find(one => one.id === parsed.experiment || scenario.haveSameInput(scenario.parse(one.link), parsed));
     this.experiment = known ? { ...known, end: scenario.parse(known.link).at } : freePlay;
-    await this.load(parsed);
-    this.player.isPlaying = false;
+    await this.load(parsed, parsed.at < this.experiment.end ? this.experiment.end : null);
+    this.player.isPlaying = !!known && parsed.at === 0; // as after a click on the experiment
+    this.view.draw();
     if (parsed.state && this.state.hash !== parsed.state)
       this.view.notify('The consensus core has changed since this link was made, so this run may differ from the original.');
   }
@@ -105,6 +110,7 @@ class Lab {
     if (this.mode === 'compare')
       await this.other.start({ ...this.scenario, rule: '' }, 0, end);
     this.show(at);
+    history.replaceState(null, '', `#${this.link()}`); // a reload returns to this run
   }
 
   async extend(until) {
@@ -184,28 +190,31 @@ class Lab {
   }
 
   /** Tries random scripts until one produces a counterexample. Another search or a change to the scenario cancels the search. */
-  async search() {
+  async search(milliseconds = SEARCH_MS) {
     const { rule, scenario: original } = this;
     this.pause();
-    const deadline = performance.now() + SEARCH_MS;
+    const deadline = performance.now() + milliseconds;
     const search = this.searching = {};
-    for (let seed = 1; performance.now() < deadline; seed += SEARCH_BATCH) {
-      this.view.showSearch(`Searching: ${seed - 1} random runs so far`);
-      const link = await engine.search(rule.id, seed, SEARCH_BATCH);
+    let runs = 0;
+    for (; performance.now() < deadline; runs += SEARCH_BATCH) {
+      this.view.showSearch(`Searching: ${runs} random runs so far`);
+      const link = await engine.search(rule.id, runs + 1, SEARCH_BATCH);
       this.view.showSearch('');
       if (this.searching !== search || this.scenario !== original)
         return;
       if (link)
         return this.open({ ...freePlay, link, text: 'The search found this counterexample among random runs, then removed the unnecessary actions.' });
     }
-    this.view.showSearch('No counterexample found. Breaking this rule rarely or never loses data. Select “Show an example” to see its effect.');
+    this.view.showSearch(`The search has found no counterexample in ${runs} random runs. That does not make the rule unnecessary: `
+      + '“Show an example” opens a known run that needs it.');
   }
 
   link() {
     if (this.isRecording)
       return this.experiment.link.slice(1);
-    const rule = this.mode === 'intact' ? '' : this.scenario.rule;
-    return scenario.format({ ...this.scenario, rule, at: this.at, state: this.state.hash });
+    const mode = this.scenario.rule && this.mode !== 'broken' ? this.mode : '';
+    const experiment = this.experiment.steps && !this.followsExperiment ? this.experiment.id : '';
+    return scenario.format({ ...this.scenario, at: this.at, state: this.state?.hash, mode, experiment });
   }
 
   async share() {
@@ -222,9 +231,12 @@ class Lab {
   step(direction) {
     this.player.isPlaying = false;
     this.until = null;
-    const at = this.run.neighbour(this.at, direction);
-    if (at !== null)
-      this.show(at);
+    // An experiment also stops at each of its captions, and at its conclusion.
+    const captions = this.followsExperiment ? [...this.experiment.steps.map(([from]) => from), this.experiment.end] : [];
+    const stops = [0, this.run.neighbour(this.at, direction), ...captions].filter(at => at !== null && (at - this.at) * direction > 0);
+    if (stops.length > 0)
+      this.show(direction > 0 ? Math.min(...stops) : Math.max(...stops));
+    this.view.draw();
     this.extend(this.at + LOOKAHEAD_MS);
   }
 
@@ -246,17 +258,25 @@ class Lab {
     this.view.draw();
   }
 
+  /** Runs an action of a member's menu by its key. */
+  actOn(id, key) {
+    const [, action] = memberActions(this.state, id).find(([, , shortcut]) => shortcut === key) ?? [];
+    this.actOrExplain(action, `This key does not apply to member ${id} now. Press Enter for its menu.`);
+  }
+
+  actOrExplain(action, obstacle) { return action ? this.act(action) : this.view.notify(obstacle); }
+
   /** Runs a toolbar action. */
   tool(name) {
     const leader = leaderOf(this.state)?.id;
-    const { members } = this.state;
-    const running = members.filter(member => member.role !== 'stopped').map(member => member.id);
+    const follower = this.state.members.find(member => !['stopped', 'leader'].includes(member.role) && member.kind === 'voter')?.id;
     const actions = {
       put: () => this.act('put WORD'),
-      add: () => addAction(this.state) && this.act(addAction(this.state)),
-      timeout: () => running.length > 0 && this.act(`timeout ${running.find(id => id !== leader) ?? running[0]}`),
-      crash: () => running.length > 0 && this.act(`crash ${leader ?? running[0]}`),
-      split: () => splitAction(this.state) && this.act(splitAction(this.state)),
+      add: () => this.actOrExplain(addAction(this.state), 'The lab has no space for another member.'),
+      timeout: () => this.actOrExplain(follower && `timeout ${follower}`, 'No other voter is running that could start an election.'),
+      crash: () => this.actOrExplain(leader && `crash ${leader}`, 'There is no leader now.'),
+      power: () => this.actOrExplain(leader && `power ${leader}`, 'There is no leader now.'),
+      split: () => this.actOrExplain(splitAction(this.state), 'A single member has no network to split.'),
       heal: () => this.act(...repairActions(this.state)),
       undo: () => this.undo(),
     };
@@ -331,11 +351,7 @@ $('time').addEventListener('input', () => {
   lab.show(Number($('time').value));
 });
 $('share').addEventListener('click', () => lab.share());
-$('scheme').addEventListener('click', () => {
-  const { dataset } = document.documentElement;
-  const isDark = dataset.scheme ? dataset.scheme === 'dark' : matchMedia('(prefers-color-scheme: dark)').matches;
-  dataset.scheme = isDark ? 'light' : 'dark';
-});
+$('scheme').addEventListener('click', switchScheme);
 $('help').addEventListener('click', () => lab.view.help());
 addEventListener('hashchange', () => lab.openLink(location.hash));
 listenToKeys(lab);

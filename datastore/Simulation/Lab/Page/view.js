@@ -8,6 +8,7 @@ import { openDialog } from 'lab/menu.js';
 import { Ring } from 'lab/ring.js';
 
 const EVENTS_SHOWN = 7;
+const NOTICE_MS = 5000;
 const narrow = matchMedia('(max-width: 900px)'); // must match the breakpoint in lab.css
 const severity = { damage: 0, stop: 1, cause: 2 };
 
@@ -24,11 +25,15 @@ export class View {
   drawExperiments() {
     const current = this.lab.experiment?.id;
     const item = ({ id, question }) => html`<li><button type="button" data-experiment="${id}" ${id === current ? html`aria-current="true"` : ''}>${question}</button></li>`;
+    const timeline = name => {
+      const [, seed, brokenRule] = name.match(/seed-(\d+)(.*)\.html$/);
+      return html`<li><button type="button" data-timeline="${name}">Seed ${seed}${brokenRule ? ', with a broken rule' : ''} ↗</button></li>`;
+    };
     const [free, ...all] = this.experiments;
     render($('experiments'), html`<details open><summary>Experiments</summary>
       <ul>${item(free)}</ul><h2>See how it works</h2><ul>${all.filter(one => !one.violation).map(item)}</ul>
       <h2>Break a rule</h2><ul>${all.filter(one => one.violation).map(item)}</ul>
-      ${timelines.length ? html`<h2>Simulator</h2>` : ''}<ul>${timelines.map(name => html`<li><button type="button" data-timeline="${name}">Seed ${name.match(/seed-(\d+)/)[1]} ↗</button></li>`)}</ul></details>`);
+      ${timelines.length ? html`<h2>Simulator</h2>` : ''}<ul>${timelines.map(timeline)}</ul></details>`);
     $('experiments').firstElementChild.open = !narrow.matches;
   }
 
@@ -49,7 +54,13 @@ export class View {
     this.reference?.element.classList.add('reference');
     this.reference?.svg.setAttribute('aria-disabled', 'true');
     this.drawnState = null;
+    this.showSearch('');
     this.drawRule();
+  }
+
+  scrollToTop() {
+    for (const panel of document.querySelectorAll('main, #stage, #side'))
+      panel.scrollTop = 0;
   }
 
   async drawRule() {
@@ -103,9 +114,9 @@ export class View {
   drawCaption(at) {
     const { lab } = this;
     const { experiment, mode } = lab;
-    if (!experiment.steps || lab.undone.length > 0) {
+    if (!lab.followsExperiment) {
       const latest = lab.run.events.findLast(event => event.at <= at && event.type !== 'vote');
-      const start = lab.isRecording ? 'These are the last steps of the test.' : 'The followers wait for a leader.';
+      const start = lab.isRecording ? 'These are the last steps of the test.' : 'The cluster has no leader yet.';
       render($('caption'), html`<p>${latest?.text ?? start}</p>`);
       return;
     }
@@ -150,14 +161,11 @@ export class View {
 
   announce(text) { $('announcer').textContent = text; }
 
+  /** Shows a notice for some seconds. It has a row of its own, so it covers nothing. */
   notify(text) {
-    document.querySelector('.toast')?.remove();
-    const toast = document.createElement('div');
-    toast.className = 'toast';
-    toast.setAttribute('role', 'status');
-    toast.textContent = text;
-    document.body.append(toast);
-    setTimeout(() => toast.remove(), 5000);
+    $('notice').textContent = text;
+    clearTimeout(this.noticeTimer);
+    this.noticeTimer = setTimeout(() => $('notice').replaceChildren(), NOTICE_MS);
   }
 
   showSearch(text) {
