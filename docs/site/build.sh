@@ -51,9 +51,11 @@ convert() {
 
   # mdBook turns each README.md into index.html, but does not adapt the links to it.
   [ "$page" = SUMMARY.md ] || script+=(-e 's|\(]([^):]*\)README\.md\([#)]\)|\1index.md\2|g')
+  # The lab has a page of its own. Its chapter only leads there.
+  [ "$page" = SUMMARY.md ] || script+=(-e 's|](\([./]*\)lab\.md)|](\1raft-lab.html)|g')
   mkdir -p "$(dirname "$pages/$page")"
   sed ${script[@]+"${script[@]}"} -e 's|^```mermaid$|```text,mermaid|' \
-    -e 's|^<!-- lab -->$|<iframe id="lab" title="The lab" src="raft-lab.html"></iframe>|' "$file" > "$pages/$page"
+    -e 's|^<!-- lab -->$|<script>location.replace("raft-lab.html" + location.hash)</script>|' "$file" > "$pages/$page"
 }
 
 address_of() { if [ -n "${SOURCE_URL:-}" ]; then echo "$SOURCE_URL/$1"; else echo "$2source/${1%.md}.txt"; fi; }
@@ -74,7 +76,7 @@ lab=$(datastore/Simulation/Lab/build.sh --page) # compiles the lab only if `make
 rm -rf "$book"
 mkdir -p "$pages"
 cp docs/site/{book.toml,site.css,diagrams.js,search.js} "$book"
-cp "$lab" "$pages"
+sed '/^  <nav id="manual"/s/ hidden>/>/' "$lab" > "$pages/${lab##*/}"
 cp "$mermaid/dist/mermaid.tiny.js" "$pages/mermaid.js"
 cp "$mermaid/LICENSE" "$pages/mermaid.license.txt"
 find docs \( -name bin -o -name obj -o -path docs/site \) -prune -o -type f -print | while read -r file; do

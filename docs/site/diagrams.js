@@ -10,6 +10,7 @@
   });
   if (diagrams.length === 0) return;
 
+  const SCALE_MIN = 0.75; // leaves 12 pixels of the usual font
   const root = document.documentElement;
   let drawnTheme;
   let count = 0;
@@ -19,7 +20,11 @@
     if (theme === drawnTheme) return;
     drawnTheme = theme;
     mermaid.initialize({ startOnLoad: false, theme });
-    for (const { source, figure } of diagrams) figure.innerHTML = (await mermaid.render(`diagram-${count++}`, source)).svg;
+    for (const { source, figure } of diagrams) {
+      figure.innerHTML = (await mermaid.render(`diagram-${count++}`, source)).svg;
+      const svg = figure.querySelector('svg');
+      svg.style.minWidth = `${svg.viewBox.baseVal.width * SCALE_MIN}px`;
+    }
   }
 
   const library = Object.assign(document.createElement('script'), { src: `${path_to_root}mermaid.js` });

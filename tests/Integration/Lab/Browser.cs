@@ -40,11 +40,11 @@ public sealed class Browser : IAsyncLifetime
         OpenAsync(new Uri(file).AbsoluteUri + fragment, scheme, width);
 
     /// <summary>Opens an address, from whose server the page may load further files.</summary>
-    internal async Task<OpenPage> OpenAsync(string address, ColorScheme scheme = ColorScheme.Light, int width = 1400)
+    internal async Task<OpenPage> OpenAsync(string address, ColorScheme scheme = ColorScheme.Light, int width = 1400, int? height = null)
     {
         var context = await _browser!.NewContextAsync(new BrowserNewContextOptions
         {
-            ViewportSize = new ViewportSize { Width = width, Height = width < 500 ? 844 : 900 },
+            ViewportSize = new ViewportSize { Width = width, Height = height ?? (width < 500 ? 844 : 900) },
             ColorScheme = scheme,
         });
         var open = new OpenPage(await context.NewPageAsync(), new Uri(address).GetLeftPart(UriPartial.Authority) + "/");

@@ -112,7 +112,7 @@ public sealed class LabTests(Browser browser)
 
         Assert.Equal(native.Hash, await open.EvaluateAsync<string>("lab.state.hash"));
         Assert.Equal(scenario.ToString() + $"&state={native.Hash}", await open.EvaluateAsync<string>("lab.link()"));
-        await Assertions.Expect(open.Page.Locator(".toast")).ToHaveCountAsync(0);
+        await Assertions.Expect(open.Page.Locator("#notice")).ToBeEmptyAsync();
     }
 
     [Theory]
@@ -158,7 +158,7 @@ public sealed class LabTests(Browser browser)
     {
         await using var open = await browser.OpenLabAsync("#members=3");
 
-        var timeline = await open.Page.RunAndWaitForPopupAsync(() => open.Page.GetByText("Seed 42").ClickAsync());
+        var timeline = await open.Page.RunAndWaitForPopupAsync(() => open.Page.GetByText("Seed 42 ↗").ClickAsync());
 
         await timeline.Locator("#seed", new() { HasText = "42" }).WaitForAsync();
         Assert.Empty(await timeline.PageErrorsAsync());

@@ -87,14 +87,21 @@ public sealed partial class SiteTests(Browser browser, SiteServer site) : IClass
         Assert.Empty(open.Problems);
     }
 
-    [Fact]
-    public async Task The_lab_runs_in_its_page()
+    [Theory]
+    [InlineData("architecture")]
+    [InlineData("deployment")]
+    [InlineData("request-paths")]
+    public async Task A_diagram_is_legible_on_a_phone(string page)
     {
-        await using var open = await browser.OpenAsync($"{site.Address}lab.html");
+        await using var open = await browser.OpenAsync($"{site.Address}explanation/{page}.html", width: 390);
+        var diagram = open.Page.Locator(".diagram svg").First;
 
-        await Expect(open.Page.FrameLocator("#lab").GetByLabel("member 3, leader, term 2")).ToBeVisibleAsync(new() { Timeout = 60_000 });
-        await open.ScreenshotAsync("site-lab");
-        Assert.Empty(open.Problems);
+        var scale = await diagram.EvaluateAsync<double>("svg => svg.getBoundingClientRect().width / svg.viewBox.baseVal.width");
+
+        await diagram.ScrollIntoViewIfNeededAsync();
+        await open.ScreenshotAsync($"site-diagram-{page}");
+        Assert.InRange(scale, 0.74, 1.01);
+        Assert.True(await open.EvaluateAsync<bool>("document.documentElement.scrollWidth <= innerWidth"), "the page is too wide");
     }
 
     [Fact]
