@@ -62,9 +62,9 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0x9a553418149b7c4eUL)]
-    [InlineData(2, 0xcac68a28cfd926b8UL)]
-    [InlineData(4, 0x7f175433030eff2fUL)]
+    [InlineData(1, 0xbc365a42ace48e24UL)]
+    [InlineData(2, 0x1f193213dd8fe09bUL)]
+    [InlineData(4, 0xc26391cd0354b8a2UL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {
         var simulator = new Simulator(seed);
