@@ -62,9 +62,9 @@ public class SimulationTests
     /// If you intentionally change the behaviour of the members or the simulator, update the hashes. A refactoring must not change them.
     /// </summary>
     [Theory]
-    [InlineData(1, 0xbc365a42ace48e24UL)]
-    [InlineData(2, 0x1f193213dd8fe09bUL)]
-    [InlineData(4, 0xc26391cd0354b8a2UL)]
+    [InlineData(1, 0x6b4169781ae645d8UL)]
+    [InlineData(2, 0x913924b66382acf0UL)]
+    [InlineData(4, 0xb76924ff84c9eb69UL)]
     public void A_seed_gives_the_same_run_on_every_machine(ulong seed, ulong hash)
     {
         var simulator = new Simulator(seed);

@@ -244,7 +244,7 @@ public sealed class LabTests(Browser browser)
     }
 
     [Fact]
-    public async Task The_search_finds_a_counterexample()
+    public async Task The_search_shows_a_counterexample_until_the_next_seed()
     {
         await using var open = await browser.OpenLabAsync("#members=3&rule=outdated-candidate");
 
@@ -252,5 +252,10 @@ public sealed class LabTests(Browser browser)
         await open.ShowEndAsync();
 
         await Assertions.Expect(open.Page.Locator("#violation")).ToContainTextAsync("Damage");
+        await Assertions.Expect(open.Page.Locator("#intro")).ToContainTextAsync("found this counterexample");
+
+        await open.Page.GetByRole(AriaRole.Button, new() { Name = "New random seed" }).ClickAsync();
+
+        await Assertions.Expect(open.Page.Locator("#intro")).ToContainTextAsync("Select a member");
     }
 }

@@ -62,6 +62,7 @@ class Lab {
     this.mode = !parsed.rule ? 'intact' : ['intact', 'compare'].includes(parsed.mode) ? parsed.mode : 'broken';
     this.undone = [];
     this.until = until;
+    this.view.notify('');
     this.view.reset();
     await this.replay(0, parsed.at);
     const violation = this.run.events.find(event => event.type === 'violation');
@@ -155,6 +156,7 @@ class Lab {
       return;
     this.scenario = { ...this.scenario, script: before.script };
     this.until = before.until;
+    this.view.notify('');
     await this.replay(0, before.at);
   }
 
@@ -167,20 +169,24 @@ class Lab {
     const at = this.isEnd ? this.turningPoint : this.at;
     this.until = at < this.experiment.end ? this.experiment.end : null;
     this.view.reset();
+    this.view.scrollToTop(); // on a phone, the ring is above the buttons
     await this.replay(0, at);
     this.player.isPlaying = true;
   }
 
   async setRule(id) {
+    this.experiment = freePlay; // the text of a counterexample no longer applies
     this.scenario = { ...this.scenario, rule: id };
     this.mode = id ? 'broken' : 'intact';
     this.view.reset();
     await this.replay(0);
   }
 
-  async setMembers(members) { await this.load({ ...this.scenario, members, script: [], at: 0 }); }
-
-  async setSeed() { await this.load({ ...this.scenario, seed: this.scenario.seed + 1, script: [], at: 0 }); }
+  /** Starts free play again with other settings. */
+  async restart(settings) {
+    this.experiment = freePlay;
+    await this.load({ ...this.scenario, ...settings, script: [], at: 0 });
+  }
 
   /** Opens the experiment that breaks the current rule, or its example. */
   showExample() {
@@ -224,6 +230,8 @@ class Lab {
   }
 
   play() {
+    if (this.followsExperiment && !this.isEnd)
+      this.until = this.experiment.end;
     this.player.isPlaying = !this.player.isPlaying;
     this.view.draw();
   }
@@ -332,13 +340,13 @@ document.addEventListener('click', async event => {
   else if (button.dataset.example)
     lab.showExample();
   else
-    lab.setSeed();
+    lab.restart({ seed: lab.scenario.seed + 1 });
 });
 document.addEventListener('change', event => {
   if (event.target.id === 'rule-choice')
     lab.setRule(event.target.value);
   if (event.target.id === 'member-choice')
-    lab.setMembers(Number(event.target.value));
+    lab.restart({ members: Number(event.target.value) });
   if (event.target.id === 'speed')
     lab.player.speed = Number(event.target.value);
 });

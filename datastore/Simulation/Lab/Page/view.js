@@ -125,7 +125,8 @@ export class View {
     const isViolated = lab.run.violationsAt(at).some(violation => violation.rule === experiment.violation);
     const result = at >= experiment.end && (isViolated ? experiment.broken : experiment.intact);
     const next = this.experiments[this.experiments.indexOf(this.experiments.find(one => one.id === experiment.id)) + 1];
-    const buttons = at < experiment.end ? '' : html`<p class="choices"><button type="button" data-again="1">Replay</button>${experiment.violation ? html`<button type="button" data-mode="${mode === 'broken' ? 'intact' : 'broken'}">${mode === 'broken' ? 'Try it with the rule intact' : 'Try it with the rule broken'}</button>` : ''}
+    const otherMode = mode === 'intact' ? 'broken' : 'intact';
+    const buttons = at < experiment.end ? '' : html`<p class="choices"><button type="button" data-again="1">Replay</button>${experiment.violation ? html`<button type="button" data-mode="${otherMode}">Try it with the rule ${otherMode}</button>` : ''}
       ${next ? html`<button type="button" class="primary" data-next="${next.id}">Next: ${next.question}</button>` : ''}</p>`;
     render($('caption'), html`<p class="${result ? (isViolated ? 'bad' : 'good') : ''}">${result || step[1]}</p>${buttons}`);
   }

@@ -133,7 +133,7 @@ internal sealed class SimulatedMember : INetworkHost
             var status = node.Status.Consensus;
             Monitor.OnStarted(status);
             _cluster.Trace.MemberStarted(
-                Id, $"member {Id} starts: {recovered.HardState}, log {recovered.Base}..{status.Last}, applied {status.Applied}");
+                Id, $"member {Id} starts in term {status.Term}, log {recovered.Base}..{status.Last}, applied {status.Applied}");
             Node = node;
             node.Watches.WakeDispatch = dispatch.Schedule;
             node.Watches.WakeCatchUp = _catchUp.Schedule;

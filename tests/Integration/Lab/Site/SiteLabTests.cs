@@ -89,6 +89,31 @@ public sealed class SiteLabTests(Browser browser, SiteServer site) : IClassFixtu
         await StepToTheEndAsync(open);
     }
 
+    [Fact]
+    public async Task Playing_after_a_step_pauses_at_the_conclusion()
+    {
+        await using var open = await OpenLabAsync("lab.html");
+        await StepToTheEndAsync(open);
+        await open.Page.Keyboard.PressAsync("ArrowLeft");
+
+        await open.Page.GetByLabel("Play", new() { Exact = true }).ClickAsync();
+        await open.Page.WaitForFunctionAsync("() => lab.isEnd");
+
+        Assert.True(await open.EvaluateAsync<bool>("!lab.player.isPlaying && lab.at === lab.experiment.end"), "it has played on");
+    }
+
+    [Fact]
+    public async Task On_a_phone_another_mode_plays_within_the_window()
+    {
+        await using var open = await browser.OpenAsync($"{site.Address}lab.html", ColorScheme.Light, 360, 640);
+        await WaitUntilReadyAsync(open);
+        await open.EvaluateAsync<object>("lab.open(lab.view.experiments.find(one => one.id === 'durable-vote'))");
+
+        await open.Page.GetByRole(AriaRole.Button, new() { Name = "Rule holds" }).ClickAsync();
+
+        await Expect(open.Page.Locator("#rings")).ToBeInViewportAsync(new() { Ratio = 0.9f });
+    }
+
     [Theory]
     [InlineData("Rule holds")]
     [InlineData("Compare")]
@@ -159,7 +184,9 @@ public sealed class SiteLabTests(Browser browser, SiteServer site) : IClassFixtu
 
         for (var victory = 0; victory < victories; victory++)
         {
-            await page.EvaluateAsync($"timeline.choose(timeline.run.victories[{victory}], true)");
+            var isSelected = $"timeline.view.chosen === timeline.run.victories[{victory}]";
+            for (var presses = 0; presses < PressesMax && !await page.EvaluateAsync<bool>(isSelected); presses++)
+                await page.Keyboard.PressAsync("n");
             await Expect(page.Locator("h3:has-text('Cause') + ol")).ToContainTextAsync(new Regex(@"→VoteResponse \d+ → \d+"));
         }
 

@@ -57,7 +57,7 @@ Object.assign(Drawing.prototype, {
 
   drawEnd() {
     const y = this.y(this.run.end);
-    if (y > this.height) return;
+    if (y > this.height || this.run.violations.at(-1)?.at === this.run.end) return; // the banner of a violation takes this place
     const { context, theme } = this;
     context.fillStyle = theme.quiet;
     this.font(10.5);
@@ -104,7 +104,8 @@ Object.assign(Drawing.prototype, {
     context.lineWidth = 3;
     line(context, 0, y, this.width, y);
     this.font(12, 700);
-    const text = this.shorten(`⚑ ${item.text.startsWith(item.rule) ? '' : `${item.rule}: `}${item.text}`, this.width - Gutter - 40);
+    const [observation] = item.text.split('\n');
+    const text = this.shorten(`⚑ ${observation.startsWith(item.rule) ? '' : `${item.rule}: `}${observation}`, this.width - Gutter - 40);
     const width = context.measureText(text).width;
     context.fillStyle = theme.violation;
     context.fillRect(Gutter, y, width + 20, 22);

@@ -177,7 +177,7 @@ class Run {
       case 'state': return `${this.nameOf(item.member)} ${changeOf(item)}`;
       case 'lane': return `${this.nameOf(item.member)} joins`;
       case 'down': return `${this.nameOf(item.member)} stops: ${item.text}`;
-      case 'up': return `${this.nameOf(item.member)} restarts`;
+      case 'up': return `${this.nameOf(item.member)} ${item.before?.down ? 'restarts' : 'starts'}`;
       case 'violation': return `violation: ${item.rule}`;
       default: return item.text;
     }

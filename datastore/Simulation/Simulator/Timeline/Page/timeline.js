@@ -101,6 +101,7 @@ class Timeline {
     if (goes && item) {
       const y = this.drawing.y(item.at);
       if (y < 40 || y > this.drawing.height - 60) this.goTo(item.at);
+      element('heads').querySelector(`[data-member="${item.member}"]`)?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
     }
     this.writeAddress(item ? `#t=${item.at}&e=${item.index}` : '#');
     this.draw();
@@ -123,7 +124,10 @@ class Timeline {
     return item ?? null;
   }
 
-  nextElection(direction = 1) { return this.step(this.run.elections, direction); }
+  nextElection(direction = 1) {
+    const startsAndVictories = [...this.run.elections, ...this.run.victories].sort((a, b) => a.order - b.order);
+    return this.step(startsAndVictories, direction);
+  }
 
   nextFault(direction = 1) { return this.step(this.run.faults, direction); }
 
