@@ -72,7 +72,6 @@ internal sealed class CallsPart(BenchmarkPlan plan, CommandPrograms programs, st
         {
             Details = _tables.FormatRows(rows),
             Method = Method,
-            Headlines = [.. ListHeadlines(rows[0])],
         };
     }
 
@@ -84,12 +83,5 @@ internal sealed class CallsPart(BenchmarkPlan plan, CommandPrograms programs, st
             yield return TargetRow.AtMost(MeanRatioGoal, $"{@interface}: mean / etcd", _tables.GetMeanRatio(ServerKind.Raft, @interface));
         if (_tables.GetRatio(ServerKind.Raft, worst) is { } ratio)
             yield return TargetRow.AtMost(RowRatioGoal, "worst row / etcd", new([ratio]));
-    }
-
-    private IEnumerable<Headline> ListHeadlines(RowName worst)
-    {
-        foreach (var @interface in _tables.Interfaces)
-            yield return new($"{@interface}: geometric mean", _tables.GetMeanRatio(ServerKind.Raft, @interface).Median);
-        yield return new($"worst row ({worst})", _tables.GetRatio(ServerKind.Raft, worst));
     }
 }

@@ -17,5 +17,7 @@ internal static class Markdown
 
     /// <summary>Returns the rows below the header, for a text with one table.</summary>
     public static IEnumerable<string[]> ParseRows(string text) => text.Split('\n')
-        .Where(static line => line.StartsWith('|')).Skip(2).Select(static line => line.Split('|', StringSplitOptions.TrimEntries)[1..^1]);
+        .Where(static line => line.StartsWith('|')).Skip(2).Select(ParseCells);
+
+    public static string[] ParseCells(string line) => line.Split('|', StringSplitOptions.TrimEntries)[1..^1];
 }

@@ -8,9 +8,6 @@ namespace Raft.Benchmarks.Reports;
 /// <param name="HasFailures">Whether a request failed, in which case no target counts as met.</param>
 internal sealed record PartReport(IReadOnlyList<TargetRow> Targets, string Text, bool HasFailures)
 {
-    /// <summary>The rows for the table in the repository's README.</summary>
-    public IReadOnlyList<Headline> Headlines { get; init; } = [];
-
     /// <summary>The Markdown text for the benchmarks' README. Empty if a few lines of <see cref="Text"/> say it all.</summary>
     public string Method { get; init; } = "";
 
@@ -20,12 +17,6 @@ internal sealed record PartReport(IReadOnlyList<TargetRow> Targets, string Text,
     /// <summary>Returns some of the results, with the conditions under which they were measured.</summary>
     public string Format(string results, string setup) =>
         $"{(HasFailures ? "**Requests failed during this measurement.**\n\n" : "")}{results}\n\n{setup}";
-
-    public string FormatHeadlines() => Markdown.Table(
-        ["measurement", "time / etcd's"],
-        from row in Headlines
-        where row.Ratio is not null
-        select new[] { row.Title, Figure.Format(row.Ratio) });
 
     public string FormatTargets() => Markdown.Table(
         ["measurement", "target", "measured", "met"],

@@ -7,12 +7,11 @@ namespace Raft.Benchmarks.Reports;
 
 /// <summary>
 /// Publishes results in the generated blocks of the repository's pages. The pages decide what is published, and where: they can have the
-/// blocks <c>PART</c>, <c>PART-details</c>, <c>PART-method</c> and <c>PART-headlines</c>. The text around the blocks is written by hand.
+/// blocks <c>PART</c>, <c>PART-details</c> and <c>PART-method</c>. The text around the blocks is written by hand.
 /// </summary>
 internal sealed partial class ReportPages(DirectoryInfo repository)
 {
-    private static readonly string[] Pages =
-        ["README.md", "docs/benchmarks.md", "tests/Benchmarks/README.md", "tests/Benchmarks/results.md"];
+    private static readonly string[] Pages = [SpeedChart.Page, "tests/Benchmarks/README.md", "tests/Benchmarks/results.md"];
 
     private IEnumerable<string> Paths => Pages.Select(page => Path.Combine(repository.FullName, page));
 
@@ -27,7 +26,7 @@ internal sealed partial class ReportPages(DirectoryInfo repository)
             throw new ArgumentException($"add the lines '<!-- generated: {name} -->' and '<!-- end -->' to tests/Benchmarks/results.md");
     }
 
-    /// <summary>Replaces the blocks of one part, and keeps those of the others.</summary>
+    /// <summary>Replaces the blocks of one part, keeps those of the others, and draws the chart again.</summary>
     /// <param name="setup">A paragraph about the builds and the machine.</param>
     public void Update(Part part, PartReport report, string setup)
     {
@@ -37,13 +36,15 @@ internal sealed partial class ReportPages(DirectoryInfo repository)
             [name] = report.Format(report.Text, setup),
             [$"{name}-details"] = report.Format(report.Details, setup),
             [$"{name}-method"] = report.Method,
-            [$"{name}-headlines"] = report.Format(report.FormatHeadlines(), setup),
         };
         foreach (var path in Paths)
         {
             var text = Block().Replace(File.ReadAllText(path), block => Fill(block, contents));
             File.WriteAllText(path, text);
         }
+
+        var page = File.ReadAllText(Path.Combine(repository.FullName, SpeedChart.Page));
+        File.WriteAllText(Path.Combine(repository.FullName, SpeedChart.Picture), SpeedChart.Draw(page));
     }
 
     private static string Fill(Match block, Dictionary<string, string> contents)
