@@ -12,6 +12,12 @@ public sealed class CompressionTests : IDisposable
     private const int ValueBytes = 10_000;
     private const int DataBytes = Values * ValueBytes;
 
+    /// <summary>
+    /// RocksDB's threads serve all stores of this process. A thread that has just written incompressible values for another test leaves
+    /// up to 80 values uncompressed before it tries again.
+    /// </summary>
+    private const int CompressedBytesMax = (DataBytes / 5) + (80 * ValueBytes);
+
     private readonly TemporaryFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
@@ -23,7 +29,7 @@ public sealed class CompressionTests : IDisposable
 
         await FillAsync(store, sharedBytes: 9_000);
 
-        Assert.InRange(store.DiskBytes, DataBytes / 10, DataBytes / 5);
+        Assert.InRange(store.DiskBytes, DataBytes / 10, CompressedBytesMax);
         Assert.InRange(store.SizeBytes.Total, DataBytes, DataBytes * 1.02);
         Assert.InRange(store.SizeBytes.InUse, DataBytes, DataBytes * 1.02);
         Assert.Equal(Value(7, 9_000), store.Get(Key(7)));
@@ -66,7 +72,7 @@ public sealed class CompressionTests : IDisposable
             store.Fit(new(FileBytes: 1 << 20, long.MaxValue, MayRunOut: false));
         await store.DefragmentAsync();
 
-        Assert.InRange(store.DiskBytes, 0, DataBytes / 5);
+        Assert.InRange(store.DiskBytes, 0, CompressedBytesMax);
         Assert.InRange(store.SizeBytes.Total, DataBytes, DataBytes * 1.02);
     }
 
