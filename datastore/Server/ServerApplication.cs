@@ -159,6 +159,7 @@ internal static class ServerApplication
         services.AddSingleton<HandshakeTurns>();
         services.AddSingleton<AcceptedConnections>();
         services.AddHostedService<ClientRedirection>();
+        services.AddSingleton<IHandshakeHold, HandshakeHold>();
         services.AddSingleton<ErrorConverter>();
         services.AddSingleton<AuditLog>();
         services.AddSingleton<CallAudit>();

@@ -7,7 +7,6 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Raft.Server.Lifecycle;
 using Raft.Server.Limits.Connections;
 using Raft.Server.Tls;
 
@@ -61,15 +60,15 @@ internal static class ConnectionSetup
         listen.Use(next => connection => GracefulConnection.ServeAsync(connection, next));
 
     /// <summary>Makes HTTP/2 connections open, run and close as those of etcd do. Call this last.</summary>
-    /// <param name="host">Null unless the port serves clients.</param>
-    public static void AdaptHttp2(this ListenOptions listen, MemberHost? host) => listen.Use(next => connection =>
+    /// <param name="hold">Null unless the port serves clients.</param>
+    public static void AdaptHttp2(this ListenOptions listen, IHandshakeHold? hold) => listen.Use(next => connection =>
     {
         if (connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol.Span.SequenceEqual("h2"u8) != true)
             return next(connection);
         var input = new UnsentResetFilter(connection.Transport, TimeProvider.System);
         connection.Transport = input;
         ReuseNotice.Remove(connection);
-        return host is null ? next(connection) : ServeClientAsync(connection, next, input, host);
+        return hold is null ? next(connection) : ServeClientAsync(connection, next, input, hold);
     });
 
     /// <summary>
@@ -115,9 +114,9 @@ internal static class ConnectionSetup
     }
 
     private static async Task ServeClientAsync(
-        ConnectionContext connection, ConnectionDelegate next, UnsentResetFilter input, MemberHost host)
+        ConnectionContext connection, ConnectionDelegate next, UnsentResetFilter input, IHandshakeHold hold)
     {
-        if (await HandshakeHold.WaitAsync(connection, input, host))
+        if (await hold.WaitAsync(connection, input))
             await CloseAnnouncement.ServeAsync(connection, next);
     }
 

@@ -11,14 +11,12 @@ namespace Raft.Server.Connections;
 /// Withholds HTTP/2's SETTINGS while the member catches up after its start. Most gRPC libraries use a connection only after that frame, so
 /// they send their calls to the other members, as with etcd. A client that sends a request anyway, such as the operator, is served.
 /// </summary>
-internal static class HandshakeHold
+internal sealed class HandshakeHold(MemberHost host) : IHandshakeHold
 {
     /// <summary>The frames before a first request are far smaller. A client that sends more is left to Kestrel and its limits.</summary>
     private const int OpeningBytesMax = 4096;
 
-    /// <summary>Waits until the connection should be served, and consumes none of its input.</summary>
-    /// <returns>False if the client has left, or the member is stopping.</returns>
-    public static async Task<bool> WaitAsync(ConnectionContext connection, UnsentResetFilter input, MemberHost host)
+    public async Task<bool> WaitAsync(ConnectionContext connection, UnsentResetFilter input)
     {
         if (host.Running?.Start is not { IsCatchingUp: true } start)
             return true;

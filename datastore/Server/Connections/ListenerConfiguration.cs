@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Raft.Server.Lifecycle;
 using Raft.Server.Limits;
 using Raft.Server.Limits.Connections;
 using Raft.Server.Options;
@@ -94,7 +93,7 @@ internal static class ListenerConfiguration
                 listen.Use(next => connection => HttpPreface.DetectAsync(connection, next));
             }
 
-            listen.AdaptHttp2(listener == Listeners.Client ? kestrel.ApplicationServices.GetRequiredService<MemberHost>() : null);
+            listen.AdaptHttp2(listener == Listeners.Client ? kestrel.ApplicationServices.GetRequiredService<IHandshakeHold>() : null);
         }
 
         if (url.IsUnixSocket)

@@ -4,6 +4,7 @@ using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Server.Authentication;
+using Raft.Server.Calls;
 using Raft.Server.Dispatch;
 using Raft.Server.Lifecycle;
 using Raft.Server.Limits.Watches;

@@ -7,7 +7,6 @@ using Raft.Server.Auditing;
 using Raft.Server.Limits;
 using Raft.Server.Migration;
 using Raft.Server.Options;
-using Raft.Server.Rpc;
 using Raft.Server.Tls;
 using Raft.Storage;
 using Raft.Storage.Log;
@@ -84,19 +83,6 @@ internal sealed class MemberHost(
 
     /// <summary>Whether clients are moving to other members, because this one is stopping or sick.</summary>
     public bool IsLosingClients => IsLeaving || Running is not { Health.TurnsClientsAway: false };
-
-    /// <summary>Returns the signal that ends a call of a method.</summary>
-    public CancellationToken GetStop(MethodPolicy method) => method.Has(MethodTraits.EndsAtStop) ? Stopping : Stopped;
-
-    /// <summary>Returns the running member.</summary>
-    /// <exception cref="Grpc.Core.RpcException">The member is uninitialized, removed or fenced.</exception>
-    public RunningMember Require() => Running ?? throw (this switch
-    {
-        { IsRemoved: true } => RpcErrors.Removed(),
-        { IsFenced: true } => RpcErrors.Fenced(),
-        { Identity: null } => RpcErrors.Uninitialized(),
-        _ => RpcErrors.Create(NodeError.Stopped),
-    });
 
     /// <summary>Opens the data directory and starts the member, or waits for an identity to be assigned.</summary>
     /// <exception cref="CannotStartException">The settings do not match the state of the cluster.</exception>

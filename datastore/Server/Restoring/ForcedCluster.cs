@@ -5,6 +5,7 @@ using Raft.Consensus;
 using Raft.Node;
 using Raft.Protocol.V1;
 using Raft.Server.Auditing;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Storage;

@@ -6,6 +6,7 @@ using Raft.Backup;
 using Raft.Node;
 using Raft.Protocol;
 using Raft.Protocol.V1;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Options;
 using Raft.Server.Rpc;

@@ -2,6 +2,7 @@
 
 using Grpc.Core;
 using Raft.Protocol.V1;
+using Raft.Server.Calls;
 using Raft.Server.Connections;
 using Raft.Server.Lifecycle;
 using Raft.Server.Restoring;

@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 
 namespace Raft.Server.Services;

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+
+using Raft.Node;
+using Raft.Server.Lifecycle;
+using Raft.Server.Rpc;
+
+namespace Raft.Server.Calls;
+
+/// <summary>What the state of the member means for a call.</summary>
+internal static class MemberAccess
+{
+    /// <summary>Returns the running member.</summary>
+    /// <exception cref="Grpc.Core.RpcException">The member is uninitialized, removed or fenced.</exception>
+    public static RunningMember Require(this MemberHost host) => host.Running ?? throw (host switch
+    {
+        { IsRemoved: true } => RpcErrors.Removed(),
+        { IsFenced: true } => RpcErrors.Fenced(),
+        { Identity: null } => RpcErrors.Uninitialized(),
+        _ => RpcErrors.Create(NodeError.Stopped),
+    });
+
+    /// <summary>Returns the signal that ends a call of a method.</summary>
+    public static CancellationToken GetStop(this MemberHost host, MethodPolicy method) =>
+        method.Has(MethodTraits.EndsAtStop) ? host.Stopping : host.Stopped;
+}
