@@ -4,7 +4,7 @@ namespace Raft.Server;
 
 /// <summary>
 /// Thrown when the member cannot start or cannot participate in its cluster. The message describes the problem and, if that is in the
-/// settings, how to correct them. Only <see cref="Lifecycle.ExitDiagnosis"/> advises replacing a member.
+/// settings, how to correct them. Only <see cref="Lifecycle.Stopping.ExitDiagnosis"/> advises replacing a member.
 /// </summary>
 internal sealed class CannotStartException(string message) : Exception(message)
 {

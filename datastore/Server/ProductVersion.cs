@@ -4,7 +4,7 @@ using System.Reflection;
 
 namespace Raft.Server;
 
-/// <summary>The release of this software. <see cref="EtcdVersion"/> is the version that etcd's clients see.</summary>
+/// <summary>The release of this software. <see cref="Settings.EtcdVersion"/> is the version that etcd's clients see.</summary>
 internal static class ProductVersion
 {
     /// <summary>Version of this server.</summary>

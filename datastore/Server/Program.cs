@@ -3,12 +3,17 @@
 using System.Runtime.ExceptionServices;
 using Raft.Client.Connections;
 using Raft.Server;
-using Raft.Server.Administration;
+using Raft.Server.Api.Restoring;
+using Raft.Server.Commands;
+using Raft.Server.Commands.Snapshots;
 using Raft.Server.Connections;
 using Raft.Server.Lifecycle;
-using Raft.Server.Options;
-using Raft.Server.Restoring;
-using Raft.Server.Snapshots;
+using Raft.Server.Lifecycle.Running;
+using Raft.Server.Lifecycle.Starting;
+using Raft.Server.Lifecycle.Stopping;
+using Raft.Server.Logs;
+using Raft.Server.Settings;
+using Raft.Server.Upkeep.Memory;
 using Raft.Storage;
 
 HomeDirectory.ProvideIfMissing();

@@ -4,13 +4,14 @@ using System.Collections.Concurrent;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
+using Raft.Server.Api.Gateway;
+using Raft.Server.Api.Keys;
+using Raft.Server.Calls.Admission.Requests;
+using Raft.Server.Calls.Methods;
+using Raft.Server.Calls.Metrics;
+using Raft.Server.Calls.Pipeline;
+using Raft.Server.Calls.Wire;
 using Raft.Server.Connections;
-using Raft.Server.Dispatch;
-using Raft.Server.Gateway;
-using Raft.Server.Limits.Requests;
-using Raft.Server.Metrics;
-using Raft.Server.Rpc;
-using Raft.Server.Services;
 
 namespace Raft.Server;
 

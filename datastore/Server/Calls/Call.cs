@@ -6,8 +6,9 @@ using Grpc.Core;
 using Raft.KeyValue;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Calls.Methods;
+using Raft.Server.Calls.Wire;
 using Raft.Server.Limits;
-using Raft.Server.Rpc;
 
 namespace Raft.Server.Calls;
 

@@ -3,7 +3,7 @@
 using Grpc.Core;
 using Raft.KeyValue.Auth;
 using Raft.Protocol.V1;
-using Raft.Server.Rpc;
+using Raft.Server.Calls.Wire;
 
 namespace Raft.Server.Calls;
 

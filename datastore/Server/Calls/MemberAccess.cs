@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Node;
+using Raft.Server.Calls.Methods;
+using Raft.Server.Calls.Wire;
 using Raft.Server.Lifecycle;
-using Raft.Server.Rpc;
+using Raft.Server.Lifecycle.Running;
 
 namespace Raft.Server.Calls;
 

@@ -23,7 +23,7 @@ internal sealed class AcceptedConnection(ConnectionContext connection, TimeProvi
 
     public TimeSpan Age => time.GetElapsedTime(_acceptedAt);
 
-    /// <summary>Whether the connection waits in the <see cref="HandshakeHold"/>.</summary>
+    /// <summary>Whether the connection waits in the <see cref="Lifecycle.HandshakeHold"/>.</summary>
     public bool IsHeld
     {
         get => Volatile.Read(ref field);

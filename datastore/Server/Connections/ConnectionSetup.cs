@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Raft.Server.Limits.Connections;
-using Raft.Server.Tls;
+using Raft.Server.Connections.Accepting;
+using Raft.Server.Connections.Tls;
 
 namespace Raft.Server.Connections;
 

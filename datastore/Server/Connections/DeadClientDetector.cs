@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Raft.Server.Limits;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.Server.Connections;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using System.IO.Pipelines;
-using Raft.Server.Limits.Connections;
+using Raft.Server.Connections.Accepting;
 
 namespace Raft.Server.Connections;
 

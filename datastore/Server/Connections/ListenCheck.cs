@@ -3,7 +3,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.Server.Connections;
 

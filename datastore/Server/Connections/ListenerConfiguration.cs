@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Raft.Server.Connections.Accepting;
+using Raft.Server.Connections.Tls;
 using Raft.Server.Limits;
-using Raft.Server.Limits.Connections;
-using Raft.Server.Options;
-using Raft.Server.Tls;
+using Raft.Server.Settings;
 using Raft.Transport;
 
 namespace Raft.Server.Connections;

@@ -3,11 +3,13 @@
 using Raft.Consensus;
 using Raft.Node;
 using Raft.Protocol.V1;
-using Raft.Server.Auditing;
+using Raft.Server.Connections.Tls;
+using Raft.Server.Lifecycle.Running;
+using Raft.Server.Lifecycle.Starting;
 using Raft.Server.Limits;
-using Raft.Server.Migration;
-using Raft.Server.Options;
-using Raft.Server.Tls;
+using Raft.Server.Logs.Audit;
+using Raft.Server.Settings;
+using Raft.Server.Upkeep.Migration;
 using Raft.Storage;
 using Raft.Storage.Log;
 using Raft.Transport;

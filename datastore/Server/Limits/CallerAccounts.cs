@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Protocol.V1;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.Server.Limits;
 

@@ -3,7 +3,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.Server.Limits;
 

@@ -7,7 +7,7 @@ using Raft.Node;
 namespace Raft.Server.Limits;
 
 /// <summary>
-/// The gRPC statuses for calls that exceed a limit. The messages must be plain ASCII (see <see cref="Rpc.EarlyRejection"/>).
+/// The gRPC statuses for calls that exceed a limit. The messages must be plain ASCII (see <see cref="Calls.Wire.EarlyRejection"/>).
 /// </summary>
 internal static class LimitErrors
 {

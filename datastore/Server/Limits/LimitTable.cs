@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Server.Options;
+using Raft.Server.Settings;
 using static Raft.Server.Limits.LimitUnit;
 
 namespace Raft.Server.Limits;

@@ -7,7 +7,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Raft.Benchmarks.Calls.Rows;
-using Raft.Server.Gateway;
+using Raft.Server.Api.Gateway;
 
 namespace Raft.Benchmarks.Calls;
 

@@ -8,9 +8,9 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Protocol.Etcd;
-using Raft.Server.Gateway;
+using Raft.Server.Api.Gateway;
+using Raft.Server.Calls.Admission.Requests;
 using Raft.Server.Limits;
-using Raft.Server.Limits.Requests;
 
 namespace Raft.Fuzzing.Tests.Targets;
 

@@ -3,7 +3,8 @@
 using System.Text;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
-using Raft.Server.Rpc;
+using Raft.Server.Calls.Methods;
+using Raft.Server.Calls.Wire;
 
 namespace Raft.Fuzzing.Tests.Targets;
 

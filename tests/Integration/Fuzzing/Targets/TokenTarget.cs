@@ -4,8 +4,8 @@ using System.Text;
 using Raft.InMemory;
 using Raft.KeyValue.Auth;
 using Raft.Protocol.V1;
-using Raft.Server.Authentication;
-using Raft.Server.Options;
+using Raft.Server.Calls.Authentication;
+using Raft.Server.Settings;
 using Raft.Serving;
 
 namespace Raft.Fuzzing.Tests.Targets;

@@ -8,7 +8,7 @@ using Raft.KeyValue.Standby;
 using Raft.Node;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Rpc;
+using Raft.Server.Calls.Methods;
 
 namespace Raft.Server.Tests.Auditing;
 

@@ -5,7 +5,8 @@ using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Backup;
-using Raft.Server.Archiving;
+using Raft.Server.Api.Archiving;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using static Raft.Server.Tests.Backups.BackupClient;
 

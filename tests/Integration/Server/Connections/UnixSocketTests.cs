@@ -6,7 +6,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
 using Raft.Server.Connections;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.Server.Tests.Connections;
 

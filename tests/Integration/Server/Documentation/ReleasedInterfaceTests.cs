@@ -6,7 +6,7 @@ using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Routing;
 using Raft.Protocol;
 using Raft.Protocol.V1;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 using YamlDotNet.RepresentationModel;
 
 namespace Raft.Documentation.Tests;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
-using Raft.Server.Lifecycle;
-using Raft.Server.Options;
+using Raft.Server.Lifecycle.Stopping;
+using Raft.Server.Settings;
 using Raft.Storage;
 using Raft.Storage.Log;
 

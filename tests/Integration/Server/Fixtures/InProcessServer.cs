@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Server.Lifecycle;
 using Raft.Server.Limits;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.Server.Tests.Fixtures;
 

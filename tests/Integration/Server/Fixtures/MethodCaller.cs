@@ -8,8 +8,8 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.Etcd.Elections;
-using Raft.Server.Gateway;
-using Raft.Server.Rpc;
+using Raft.Server.Api.Gateway;
+using Raft.Server.Calls.Methods;
 using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace Raft.Server.Tests.Fixtures;

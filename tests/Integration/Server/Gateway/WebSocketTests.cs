@@ -6,6 +6,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
+using Raft.Server.Lifecycle.Stopping;
 
 namespace Raft.Server.Tests.Gateway;
 

@@ -9,11 +9,13 @@ using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.Etcd.Elections;
 using Raft.Protocol.V1;
+using Raft.Server.Calls;
+using Raft.Server.Calls.Methods;
 using Raft.Server.Lifecycle;
-using Raft.Server.Rpc;
+using Raft.Server.Lifecycle.Running;
 using Raft.Server.Tests.Gateway;
-using static Raft.Server.Tests.Guarantees.MemberCalls;
 using Locking = Raft.Protocol.Etcd.Locks.Lock;
+using static Raft.Server.Tests.Guarantees.MemberCalls;
 
 namespace Raft.Server.Tests.Guarantees;
 

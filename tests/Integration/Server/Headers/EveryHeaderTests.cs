@@ -6,7 +6,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Gateway;
+using Raft.Server.Api.Gateway;
 
 namespace Raft.Server.Tests.Headers;
 

@@ -3,7 +3,7 @@
 using System.Text.Json;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
-using Raft.Server.Gateway;
+using Raft.Server.Api.Gateway;
 
 namespace Raft.Server.Tests.Headers;
 

@@ -5,7 +5,7 @@ using System.Net.Sockets;
 using System.Text;
 using Google.Protobuf;
 using Raft.Protocol.Etcd;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.Server.Tests.Lifecycle;
 

@@ -5,7 +5,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
-using Raft.Server.Rpc;
+using Raft.Server.Calls.Methods;
 
 namespace Raft.Server.Tests.Lifecycle;
 

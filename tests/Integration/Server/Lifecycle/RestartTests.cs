@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
-using Raft.Server.Rpc;
+using Raft.Server.Calls.Methods;
 
 namespace Raft.Server.Tests.Lifecycle;
 

@@ -8,6 +8,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
+using Raft.Server.Calls;
 using Raft.Server.Lifecycle;
 using Raft.Server.Tests.BackgroundTasks;
 

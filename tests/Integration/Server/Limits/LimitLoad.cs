@@ -11,8 +11,8 @@ using Grpc.Net.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
+using Raft.Server.Calls.Admission.Responses;
 using Raft.Server.Limits;
-using Raft.Server.Limits.Responses;
 
 namespace Raft.Server.Tests.Limits;
 

@@ -10,11 +10,12 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Raft.Client.Commands;
 using Raft.Protocol.Etcd;
+using Raft.Server.Calls;
+using Raft.Server.Calls.Admission.Reads;
+using Raft.Server.Calls.Admission.Responses;
+using Raft.Server.Calls.Admission.Writes;
 using Raft.Server.Lifecycle;
 using Raft.Server.Limits;
-using Raft.Server.Limits.Reads;
-using Raft.Server.Limits.Responses;
-using Raft.Server.Limits.Writes;
 
 namespace Raft.Server.Tests.Limits;
 
@@ -237,7 +238,7 @@ public sealed class LimitsTests
         Assert.Equal((await hash).Hash, (await hashKv).Hash);
 
         [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_requests")]
-        static extern ref FairLimiter GetPlaces(Server.BackgroundTasks.StateHashing hashing);
+        static extern ref FairLimiter GetPlaces(Server.Upkeep.Corruption.StateHashing hashing);
     }
 
     [Fact]

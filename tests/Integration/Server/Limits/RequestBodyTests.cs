@@ -7,9 +7,9 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Protocol.Etcd;
-using Raft.Server.Gateway;
+using Raft.Server.Api.Gateway;
+using Raft.Server.Calls.Admission.Requests;
 using Raft.Server.Limits;
-using Raft.Server.Limits.Requests;
 
 namespace Raft.Server.Tests.Limits;
 

@@ -5,7 +5,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
-using Raft.Server.Limits.Responses;
+using Raft.Server.Calls.Admission.Responses;
 
 namespace Raft.Server.Tests.Limits;
 

@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
-using Raft.Server.Metrics;
+using Raft.Server.Calls.Metrics;
 
 namespace Raft.Server.Tests.Metrics;
 

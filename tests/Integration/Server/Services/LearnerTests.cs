@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 using Raft.Client;
 using Raft.Node;
 using Raft.Protocol.Etcd;
-using Raft.Server.Rpc;
+using Raft.Server.Calls.Wire;
 
 namespace Raft.Server.Tests.Services;
 

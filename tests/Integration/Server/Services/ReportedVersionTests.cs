@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Raft.Protocol.Etcd;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.Server.Tests.Services;
 

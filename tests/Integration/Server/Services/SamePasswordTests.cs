@@ -6,7 +6,7 @@ using Grpc.Net.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Authentication;
+using Raft.Server.Calls.Authentication;
 using Raft.Server.Limits;
 using static Raft.Server.Tests.Guarantees.MemberCalls;
 

@@ -2,9 +2,9 @@
 
 using System.Net;
 using Microsoft.AspNetCore.Http.Features;
+using Raft.Server.Calls.Admission.Requests;
 using Raft.Server.Limits;
-using Raft.Server.Limits.Requests;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.Limits.Tests;
 

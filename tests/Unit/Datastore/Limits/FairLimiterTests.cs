@@ -2,8 +2,8 @@
 
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Time.Testing;
+using Raft.Server.Calls.Admission.Reads;
 using Raft.Server.Limits;
-using Raft.Server.Limits.Reads;
 using static Raft.Limits.Tests.TestLimits;
 
 namespace Raft.Limits.Tests;

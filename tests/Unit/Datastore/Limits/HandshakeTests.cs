@@ -3,7 +3,7 @@
 using System.IO.Pipelines;
 using Microsoft.Extensions.Time.Testing;
 using Raft.Server.Connections;
-using Raft.Server.Limits.Connections;
+using Raft.Server.Connections.Accepting;
 
 namespace Raft.Limits.Tests;
 

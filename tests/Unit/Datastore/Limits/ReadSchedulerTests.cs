@@ -3,7 +3,7 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
-using Raft.Server.Limits.Reads;
+using Raft.Server.Calls.Admission.Reads;
 
 namespace Raft.Limits.Tests;
 

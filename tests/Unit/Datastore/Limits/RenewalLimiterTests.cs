@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Node;
-using Raft.Server.Limits.Requests;
+using Raft.Server.Calls.Admission.Requests;
 
 namespace Raft.Limits.Tests;
 

@@ -6,9 +6,9 @@ using Microsoft.Extensions.Time.Testing;
 using Raft.KeyValue.Ports;
 using Raft.KeyValue.Tests;
 using Raft.Protocol.Etcd;
+using Raft.Server.Calls.Admission.Reads;
+using Raft.Server.Calls.Admission.Responses;
 using Raft.Server.Limits;
-using Raft.Server.Limits.Reads;
-using Raft.Server.Limits.Responses;
 
 namespace Raft.Limits.Tests;
 
@@ -207,7 +207,7 @@ public sealed class ResponseBudgetTests
     [Fact]
     public void The_metrics_forget_the_need_of_a_single_call_after_some_minutes()
     {
-        using var metrics = new Server.Metrics.LimitMetrics(_limits, _time);
+        using var metrics = new Server.Monitoring.Metrics.LimitMetrics(_limits, _time);
         _limits.ResponseSize.Allows(1_000);
         _time.Advance(TimeSpan.FromMinutes(2));
         _limits.ResponseSize.Allows(10);

@@ -4,9 +4,9 @@ using System.Net;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;
+using Raft.Server.Connections.Accepting;
 using Raft.Server.Limits;
-using Raft.Server.Limits.Connections;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.Limits.Tests;
 

@@ -3,7 +3,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http.Features;
 using Raft.Server.Limits;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.Limits.Tests;
 

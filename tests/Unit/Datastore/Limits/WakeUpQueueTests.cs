@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Server.Limits.Watches;
+using Raft.Server.Calls.Admission.Watches;
 
 namespace Raft.Limits.Tests;
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Microsoft.AspNetCore.Http;
-using Raft.Server.Limits.Responses;
-using Raft.Server.Limits.Watches;
+using Raft.Server.Calls.Admission.Responses;
+using Raft.Server.Calls.Admission.Watches;
 
 namespace Raft.Limits.Tests;
 

@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 using Grpc.Core;
 using Raft.KeyValue;
 using Raft.Node;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.ReferencePages.Tests;
 

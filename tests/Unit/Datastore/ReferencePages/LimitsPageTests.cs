@@ -2,7 +2,7 @@
 
 using System.Text.RegularExpressions;
 using Raft.Server.Limits;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.ReferencePages.Tests;
 

@@ -2,7 +2,7 @@
 
 using System.Text.RegularExpressions;
 using Raft.Processes;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 using YamlDotNet.RepresentationModel;
 
 namespace Raft.ReferencePages.Tests;

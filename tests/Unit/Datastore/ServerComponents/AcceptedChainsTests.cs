@@ -2,7 +2,7 @@
 
 using Microsoft.Extensions.Time.Testing;
 using Raft.Processes;
-using Raft.Server.Tls;
+using Raft.Server.Connections.Tls;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -4,7 +4,7 @@ using System.Formats.Asn1;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Raft.Server.Tls;
+using Raft.Server.Settings;
 
 namespace Raft.ServerComponents.Tests;
 

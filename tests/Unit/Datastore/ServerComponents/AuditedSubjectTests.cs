@@ -5,8 +5,8 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Raft.Protocol.Etcd;
-using Raft.Server.Auditing;
-using Raft.Server.Rpc;
+using Raft.Server.Calls.Methods;
+using Raft.Server.Logs.Audit;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -2,8 +2,8 @@
 
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Raft.Server.BackgroundTasks;
-using Raft.Server.Options;
+using Raft.Server.Settings;
+using Raft.Server.Upkeep.Space;
 using Raft.Storage;
 
 namespace Raft.ServerComponents.Tests;

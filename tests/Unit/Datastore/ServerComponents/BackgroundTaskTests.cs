@@ -7,7 +7,7 @@ using Raft.KeyValue.Auth;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
 using Raft.Server;
-using Raft.Server.BackgroundTasks;
+using Raft.Server.Upkeep;
 using Raft.Serving;
 
 namespace Raft.ServerComponents.Tests;

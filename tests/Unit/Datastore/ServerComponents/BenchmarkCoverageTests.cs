@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Benchmarks.Calls.Rows;
-using Raft.Server.Rpc;
+using Raft.Server.Calls.Methods;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -4,8 +4,8 @@ using Grpc.Core;
 using Raft.Client;
 using Raft.KeyValue;
 using Raft.KeyValue.Auth;
+using Raft.Server.Calls.Wire;
 using Raft.Server.Limits;
-using Raft.Server.Rpc;
 
 namespace Raft.ServerComponents.Tests;
 

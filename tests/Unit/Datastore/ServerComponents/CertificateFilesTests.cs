@@ -11,7 +11,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Raft.Processes;
 using Raft.Server;
-using Raft.Server.Tls;
+using Raft.Server.Connections.Tls;
+using Raft.Server.Settings;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -3,8 +3,8 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Raft.Server.Options;
-using Raft.Server.Tracing;
+using Raft.Server.Calls.Tracing;
+using Raft.Server.Settings;
 
 namespace Raft.ServerComponents.Tests;
 

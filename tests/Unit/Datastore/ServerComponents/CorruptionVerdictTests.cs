@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Server.BackgroundTasks;
+using Raft.Server.Upkeep.Corruption;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -10,7 +10,7 @@ using Raft.Node.Tests.Fakes;
 using Raft.Protocol;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Rpc;
+using Raft.Server.Calls.Methods;
 using Operation = Raft.Protocol.V1.Command.OperationOneofCase;
 
 namespace Raft.ServerComponents.Tests;

@@ -4,7 +4,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Raft.Limits.Tests;
 using Raft.Server.Calls;
-using Raft.Server.Rpc;
+using Raft.Server.Calls.Wire;
 
 namespace Raft.ServerComponents.Tests;
 

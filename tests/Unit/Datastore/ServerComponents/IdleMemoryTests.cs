@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Server.Lifecycle;
+using Raft.Server.Upkeep.Memory;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -2,7 +2,7 @@
 
 using Google.Protobuf;
 using Raft.Protocol.Etcd;
-using Raft.Server.Gateway;
+using Raft.Server.Api.Gateway;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -14,11 +14,11 @@ using Raft.KeyValue.Reading;
 using Raft.KeyValue.Tests;
 using Raft.Limits.Tests;
 using Raft.Protocol.Etcd;
-using Raft.Server.Gateway;
-using Raft.Server.Limits.Reads;
-using Raft.Server.Limits.Responses;
-using Raft.Server.Lists;
-using Raft.Server.Rpc;
+using Raft.Server.Api.Gateway;
+using Raft.Server.Api.Lists;
+using Raft.Server.Calls.Admission.Reads;
+using Raft.Server.Calls.Admission.Responses;
+using Raft.Server.Calls.Wire;
 using static Raft.KeyValue.Tests.TestCommands;
 
 namespace Raft.ServerComponents.Tests;

@@ -2,7 +2,7 @@
 
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
-using Raft.Server.Calls;
+using Raft.Server.Calls.Reports;
 
 namespace Raft.ServerComponents.Tests;
 

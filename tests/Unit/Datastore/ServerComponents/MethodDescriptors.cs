@@ -2,7 +2,7 @@
 
 using Google.Protobuf.Reflection;
 using Raft.Protocol.Etcd;
-using Raft.Server.Rpc;
+using Raft.Server.Calls.Methods;
 
 namespace Raft.ServerComponents.Tests;
 

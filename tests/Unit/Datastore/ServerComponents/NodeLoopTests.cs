@@ -6,7 +6,7 @@ using Raft.InMemory;
 using Raft.Node;
 using Raft.Node.Ports;
 using Raft.Node.Tests.Fakes;
-using Raft.Server.Lifecycle;
+using Raft.Server.Lifecycle.Running;
 using Raft.Storage.Log;
 
 namespace Raft.ServerComponents.Tests;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.ServerComponents.Tests;
 

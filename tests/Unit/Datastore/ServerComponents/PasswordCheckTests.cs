@@ -6,8 +6,8 @@ using Raft.KeyValue.Auth;
 using Raft.Limits.Tests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Authentication;
 using Raft.Server.Calls;
+using Raft.Server.Calls.Authentication;
 using Raft.Serving;
 
 namespace Raft.ServerComponents.Tests;

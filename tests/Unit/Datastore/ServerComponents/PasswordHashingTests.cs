@@ -4,8 +4,8 @@ using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;
 using Raft.InMemory;
 using Raft.Limits.Tests;
-using Raft.Server.Authentication;
 using Raft.Server.Calls;
+using Raft.Server.Calls.Authentication;
 using Raft.Server.Limits;
 using Raft.Serving;
 

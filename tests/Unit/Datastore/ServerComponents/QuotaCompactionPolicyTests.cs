@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-using Raft.Server.Space;
+using Raft.Server.Upkeep.Space;
 
 namespace Raft.ServerComponents.Tests;
 

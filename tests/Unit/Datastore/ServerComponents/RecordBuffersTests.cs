@@ -5,7 +5,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Raft.Server.Tls;
+using Raft.Server.Connections.Tls;
 
 namespace Raft.ServerComponents.Tests;
 

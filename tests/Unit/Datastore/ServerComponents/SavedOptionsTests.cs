@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Raft.Client.Connections;
 using Raft.Client.Settings;
-using Raft.Server.Options;
+using Raft.Server.Settings;
 
 namespace Raft.ServerComponents.Tests;
 

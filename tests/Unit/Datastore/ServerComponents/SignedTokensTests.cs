@@ -4,7 +4,7 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using Raft.Server;
-using Raft.Server.Authentication;
+using Raft.Server.Calls.Authentication;
 
 namespace Raft.ServerComponents.Tests;
 

@@ -4,8 +4,8 @@ using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;
 using Raft.InMemory;
 using Raft.Limits.Tests;
-using Raft.Server.Pacing;
-using Raft.Server.Snapshots;
+using Raft.Server.Api.Administration;
+using Raft.Server.Limits.Pacing;
 using Raft.Serving;
 
 namespace Raft.ServerComponents.Tests;

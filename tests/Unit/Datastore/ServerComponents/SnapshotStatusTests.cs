@@ -6,7 +6,7 @@ using Raft.Backup.Bolt;
 using Raft.InMemory;
 using Raft.KeyValue;
 using Raft.Protocol.V1;
-using Raft.Server.Snapshots;
+using Raft.Server.Commands.Snapshots;
 
 namespace Raft.ServerComponents.Tests;
 

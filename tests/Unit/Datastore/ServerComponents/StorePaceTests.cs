@@ -2,7 +2,7 @@
 
 using Microsoft.Extensions.Time.Testing;
 using Raft.Limits.Tests;
-using Raft.Server.Pacing;
+using Raft.Server.Limits.Pacing;
 
 namespace Raft.ServerComponents.Tests;
 
