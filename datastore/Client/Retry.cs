@@ -26,7 +26,8 @@ public sealed record Retry
 
     public async Task<T> RunAsync<T>(Func<Task<T>> attempt, CancellationToken stop)
     {
-        var delay = DelayMin;
+        var backoff = new Backoff(DelayMin, DelayMax);
+        var failures = 0;
         long? failingSince = null;
         while (true)
         {
@@ -42,9 +43,13 @@ public sealed record Retry
             }
 
             // An attempt that has lasted for long has either made progress, or waited already.
-            delay = Time.GetElapsedTime(started) > DelayMax ? DelayMin : delay;
-            await Task.Delay(delay, Time, stop);
-            delay = 2 * delay < DelayMax ? 2 * delay : DelayMax;
+            if (Time.GetElapsedTime(started) > DelayMax)
+            {
+                failures = 0;
+            }
+
+            await Task.Delay(backoff.GetDelay(failures), Time, stop);
+            failures++;
         }
     }
 

@@ -3,6 +3,7 @@
 using Grpc.Core;
 using Raft.Agent.Members;
 using Raft.AgentApi;
+using Raft.Client;
 using Raft.Protocol;
 using Raft.Protocol.V1;
 
@@ -15,15 +16,13 @@ namespace Raft.Agent.Following;
 /// <param name="peers">The peer ports of all members.</param>
 internal sealed class VersionRaise(MemberAccess peers, StandbyCluster standby)
 {
-    private static readonly TimeSpan DelayMin = TimeSpan.FromMilliseconds(250);
-
     /// <summary>Members that hold their version, or have not been upgraded, can refuse for long.</summary>
-    private static readonly TimeSpan DelayMax = TimeSpan.FromMinutes(1);
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromMinutes(1));
 
     /// <summary>Runs until the standby has the latest version.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        for (var delay = DelayMin; peers.Endpoints.Count > 0; delay = 2 * delay < DelayMax ? 2 * delay : DelayMax)
+        for (var failures = 0; peers.Endpoints.Count > 0; failures++)
         {
             foreach (var peer in peers.Endpoints)
             {
@@ -31,7 +30,7 @@ internal sealed class VersionRaise(MemberAccess peers, StandbyCluster standby)
                     return;
             }
 
-            await Task.Delay(delay, standby.Members.Time, stop);
+            await Task.Delay(Backoff.GetDelay(failures), standby.Members.Time, stop);
         }
     }
 

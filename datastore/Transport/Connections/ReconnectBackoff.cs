@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Client;
+
 namespace Raft.Transport.Connections;
 
 /// <summary>
 /// Exponential backoff with jitter between connection attempts. <see cref="Skip"/> cancels the current delay when the peer is known to be
 /// available.
 /// </summary>
-internal sealed class ReconnectBackoff(TimeSpan min, TimeSpan max) : IDisposable
+internal sealed class ReconnectBackoff(Backoff backoff) : IDisposable
 {
     private readonly SemaphoreSlim _skipped = new(0, 1);
     private int _failures;
@@ -32,11 +34,8 @@ internal sealed class ReconnectBackoff(TimeSpan min, TimeSpan max) : IDisposable
     /// <summary>Waits before the next attempt.</summary>
     public async Task DelayAsync(CancellationToken cancellation)
     {
-        var factor = Math.Pow(2, Math.Min(_failures++, 20));
-        var longest = TimeSpan.FromTicks((long)Math.Min(max.Ticks, min.Ticks * factor));
-#pragma warning disable CA5394 // The jitter is not relevant to security.
-        var delay = longest * (0.5 + (Random.Shared.NextDouble() / 2));
-#pragma warning restore CA5394
+        var delay = backoff.GetRandomDelay(_failures);
+        _failures++;
         if (await _skipped.WaitAsync(delay, cancellation).ConfigureAwait(false))
         {
             _failures = 0;

@@ -51,7 +51,7 @@ internal sealed class MessageLink : IRenewableLink, IAsyncDisposable
         (_peer, _purpose, _options, _inbox, _logger) = (peer, purpose, options, inbox, logger);
         _urls = [.. urls];
         _queue = new(options.QueuedMessagesMax, options.QueuedBytesMax);
-        _backoff = new(options.BackoffMin, options.BackoffMax);
+        _backoff = new(new(options.BackoffMin, options.BackoffMax));
         _sendFailures = TransportMetrics.SendFailures.With(peer);
         _connections = TransportMetrics.ActivePeers.With(options.Self.ToString(), peer.ToString());
         _loop = Task.Run(RunAsync);

@@ -5,6 +5,7 @@ using k8s;
 using k8s.Autorest;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
+using Raft.Client;
 
 namespace Raft.Operator.Extensions.Caching;
 
@@ -51,8 +52,7 @@ internal sealed class Informer<T>(
     /// <summary>The number of consecutive failures, over about ten seconds, after which the problem is reported.</summary>
     private const int PersistentFailures = 7;
 
-    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan MaximumRetryDelay = TimeSpan.FromSeconds(30);
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(30));
 
     /// <summary>
     /// Client-side watch timeout. The server closes each watch after 290 seconds, so a watch that lasts longer indicates a dead connection.
@@ -121,7 +121,7 @@ internal sealed class Informer<T>(
             catch (Exception error) when (!cancellationToken.IsCancellationRequested)
             {
                 // Retry after any error. Without a running watch, the operator would appear healthy but miss all changes.
-                var delay = GetDelay(failures++);
+                var delay = Backoff.GetRandomDelay(failures++);
                 _problem = failures >= PersistentFailures ? $"cannot watch {typeof(T).Name}: {error.Message}" : null;
                 metrics.WatchRestarted(typeof(T).Name, "failure");
                 logger.LogWarning("Failed to watch {Type}; retrying in {Delay}: {Error}", typeof(T).Name, delay, error.Message);
@@ -188,11 +188,5 @@ internal sealed class Informer<T>(
     {
         foreach (var owner in owners)
             Changed?.Invoke(owner);
-    }
-
-    private static TimeSpan GetDelay(int previousFailures)
-    {
-        var exponential = InitialRetryDelay * Math.Pow(2, Math.Min(previousFailures, 10));
-        return (exponential < MaximumRetryDelay ? exponential : MaximumRetryDelay) * (0.5 + Random.Shared.NextDouble() / 2);
     }
 }

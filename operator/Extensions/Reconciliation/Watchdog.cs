@@ -4,6 +4,7 @@ using k8s;
 using k8s.Models;
 using KubeOps.Abstractions.Builder;
 using KubeOps.Abstractions.Reconciliation;
+using Raft.Client;
 using Raft.Operator.Extensions.Caching;
 using Raft.Operator.Extensions.LeaderElection;
 
@@ -120,7 +121,8 @@ internal sealed class Watchdog(Leadership leadership, OperatorSettings settings,
             foreach (var (id, entry) in entries.Where(one => one.Value.Running is null))
             {
                 // KubeOps does not merge duplicates, so each further recovery of the same entry waits twice as long.
-                if (!(now >= Earlier(entry.DueAt, entry.ChangedAt) + (DelayMax * (1 << Math.Min(entry.Recoveries, 5)))))
+                var delay = new Backoff(DelayMax, 32 * DelayMax).GetDelay(entry.Recoveries);
+                if (!(now >= Earlier(entry.DueAt, entry.ChangedAt) + delay))
                     continue;
                 (entry.DueAt, entry.ChangedAt, entry.Recoveries) = (null, null, entry.Recoveries + 1);
                 overdue.Add(id.Key);

@@ -12,7 +12,6 @@ using Raft.Operator.Effects;
 using Raft.Operator.Effects.Backups;
 using Raft.Operator.Extensions.Events;
 using Raft.Operator.Extensions.Reconciliation;
-using Raft.Operator.Host.Controllers;
 using Raft.Operator.Host.Metrics;
 using Raft.Operator.Planning.Backups;
 using Raft.Operator.Planning.Backups.Full;

@@ -3,6 +3,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Raft.Client;
 
 namespace Raft.Agent.Stores.Transfers;
 
@@ -15,8 +16,7 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
     // requests.
     private const int CommitTimeoutFactor = 8;
 
-    private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(10);
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(5);
 
     public async Task<T> GetAsync<T>(string verb, string key, Func<CancellationToken, Task<T>> send, CancellationToken cancellationToken)
@@ -57,7 +57,7 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
     {
         var startedAt = Stopwatch.GetTimestamp();
         TimeSpan? deadline = null;
-        for (var backoff = BackoffMin; ; backoff = backoff * 2 < BackoffMax ? backoff * 2 : BackoffMax)
+        for (var failures = 0; ; failures++)
         {
             cancellationToken.ThrowIfCancellationRequested();
             using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -80,7 +80,7 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
 
                 var timedOut = reason == StoreFailure.Unavailable && timer.IsCancellationRequested;
                 var problem = timedOut ? $"the store did not respond for {timeout.TotalSeconds:0.#} s" : Describe(exception);
-                var delay = backoff * (0.5 + (Random.Shared.NextDouble() / 2));
+                var delay = Backoff.GetRandomDelay(failures);
                 var isPermanent = reason != StoreFailure.Unavailable || exception is ObjectStoreException;
 
                 // If the first attempt ran for a long time, the time that it spent making progress does not count against the retry period.

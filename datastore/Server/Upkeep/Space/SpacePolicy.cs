@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+using Raft.Client;
 using Raft.Node;
 using Raft.Storage.Ordered;
 
@@ -95,8 +96,9 @@ internal static class SpacePolicy
 
         // Leave at least half of the time to requests, and more after each rewrite that has not helped.
         var last = facts.LastRewrite ?? new(TimeSpan.MaxValue, TimeSpan.Zero);
-        var retryDelay = last.Misses == 0 ? TimeSpan.Zero : RetryDelayMin * Math.Pow(2, Math.Min(last.Misses - 1, 16));
-        if (last.Age < last.Duration + Min(retryDelay, room <= 0 ? FullRetryDelayMax : RetryDelayMax))
+        var backoff = new Backoff(RetryDelayMin, room <= 0 ? FullRetryDelayMax : RetryDelayMax);
+        var retryDelay = last.Misses == 0 ? TimeSpan.Zero : backoff.GetDelay(last.Misses - 1);
+        if (last.Age < last.Duration + retryDelay)
         {
             return RewriteReason.None;
         }
@@ -122,6 +124,4 @@ internal static class SpacePolicy
         return (garbage >= Math.Max(1 << 20, capacity / 8) && (garbage >= inUse || store >= capacity * 0.6))
             || Math.Min(facts.ObsoleteBytes, facts.DiskBytes) >= Math.Max(room < -reserve / 4 ? 1 : reserve / 8, 2 * room);
     }
-
-    private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
 }

@@ -2,8 +2,9 @@
 
 using System.Collections.Concurrent;
 using k8s.Models;
+using Raft.Client;
 
-namespace Raft.Operator.Host.Controllers;
+namespace Raft.Operator.Extensions.Reconciliation;
 
 /// <summary>Per-resource exponential backoff with jitter for retrying failed reconciliations.</summary>
 /// <remarks>
@@ -12,17 +13,12 @@ namespace Raft.Operator.Host.Controllers;
 /// </remarks>
 internal sealed class RetryBackoff
 {
-    private static readonly TimeSpan Initial = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Maximum = TimeSpan.FromMinutes(1);
+    private static readonly Backoff Backoff = new(TimeSpan.FromSeconds(2), TimeSpan.FromMinutes(1));
 
     private readonly ConcurrentDictionary<string, int> _failures = new(StringComparer.Ordinal);
 
     /// <summary>Returns the delay after a number of consecutive failures.</summary>
-    public static TimeSpan DelayAfter(int failures)
-    {
-        var exponential = Initial * Math.Pow(2, Math.Min(failures, 10) - 1);
-        return (exponential < Maximum ? exponential : Maximum) * (0.5 + Random.Shared.NextDouble() / 2);
-    }
+    public static TimeSpan DelayAfter(int failures) => Backoff.GetRandomDelay(failures - 1);
 
     /// <summary>Records a failure and returns the delay until the next attempt.</summary>
     public TimeSpan NextDelay(IMetadata<V1ObjectMeta> resource) =>
