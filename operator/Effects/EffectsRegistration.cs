@@ -40,6 +40,9 @@ internal static class EffectsRegistration
         .AddSingleton<InPlaceReader>()
         .AddSingleton<RecoveryObserver>()
         .AddSingleton<SuccessionReader>()
+        .AddSingleton<OwnedObjectReader>()
+        .AddSingleton<DetailReader>()
+        .AddSingleton<ObservationReader>()
         .AddSingleton<IClusterObserver, ClusterObserver>()
         .AddSingleton<IdentityRecorder>()
         .AddSingleton<IStatusWriter, StatusWriter>()
@@ -53,5 +56,15 @@ internal static class EffectsRegistration
         .AddSingleton<RecoveryExecutor>()
         .AddSingleton<CertificateIssuer>()
         .AddSingleton<MembershipExecutor>()
-        .AddSingleton<IStepExecutor, StepExecutor>();
+        .AddSingleton<IStepExecutor, StepExecutor>()
+        .AddClusterStates();
+
+    /// <summary>Also registers each service that is an <see cref="IClusterState"/> under that interface.</summary>
+    private static IServiceCollection AddClusterStates(this IServiceCollection services)
+    {
+        var types = services.Select(static service => service.ServiceType).Where(typeof(IClusterState).IsAssignableFrom).ToList();
+        foreach (var type in types)
+            services.AddSingleton(provider => (IClusterState)provider.GetRequiredService(type));
+        return services;
+    }
 }

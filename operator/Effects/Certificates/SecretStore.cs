@@ -20,7 +20,7 @@ internal sealed record StoredSecret(string Version, SecretView View, IDictionary
 /// Reads Secrets from the API server and caches them until their resource version changes. The informer caches only Secret metadata, so
 /// that CA private keys do not stay in memory.
 /// </summary>
-internal sealed class SecretStore(IKubernetesClient kubernetes, IEnumerable<IInformer> informers)
+internal sealed class SecretStore(IKubernetesClient kubernetes, IEnumerable<IInformer> informers) : IClusterState
 {
     private readonly ObjectCache<V1Secret>? _metadata = informers.OfType<Informer<V1Secret>>().FirstOrDefault()?.Cache;
     private readonly ConcurrentDictionary<ObjectKey, StoredSecret> _secrets = new();

@@ -11,7 +11,7 @@ using Raft.Protocol.Etcd;
 namespace Raft.Operator.Effects.Members;
 
 /// <summary>Compares hashes in the background, at most once per cluster at a time. After a restart, the planner starts again.</summary>
-internal sealed class CanaryHashes(MemberClients clients, TimeProvider time) : IDisposable
+internal sealed class CanaryHashes(MemberClients clients, TimeProvider time) : IDisposable, IClusterState
 {
     /// <summary>Limits the pause between attempts, which grows with their number.</summary>
     private const int ErrorsMax = 10;

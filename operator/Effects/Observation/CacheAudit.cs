@@ -10,7 +10,7 @@ using Raft.Operator.Planning;
 namespace Raft.Operator.Effects.Observation;
 
 /// <summary>Compares the caches with the API server while a cluster waits, because they may have missed the awaited event.</summary>
-internal sealed class CacheAudit(CachedObjects cached, LiveObjects live, Expectations expectations, TimeProvider time)
+internal sealed class CacheAudit(CachedObjects cached, LiveObjects live, Expectations expectations, TimeProvider time) : IClusterState
 {
     /// <summary>Counting reconciliations limits the additional requests to a fixed share, also when the operator is overloaded.</summary>
     private const int WaitsPerAudit = 8;

@@ -12,7 +12,7 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Effects.Observation;
 
 /// <summary>Determines which volumes are local. It reads each persistent volume once, because that property never changes.</summary>
-internal sealed class LocalVolumeReader(IKubernetes kubernetes)
+internal sealed class LocalVolumeReader(IKubernetes kubernetes) : IClusterState
 {
     /// <summary>For each RaftCluster, its volumes at the last observation.</summary>
     private readonly ConcurrentDictionary<string, Dictionary<string, bool>> _known = new(StringComparer.Ordinal);

@@ -14,7 +14,7 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Effects.Observation;
 
 /// <summary>Finds out with a dry run whether Kubernetes would accept a member's next pod.</summary>
-internal sealed class PodTrial(IKubernetes kubernetes, TimeProvider time)
+internal sealed class PodTrial(IKubernetes kubernetes, TimeProvider time) : IClusterState
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(8);
 

@@ -11,7 +11,7 @@ using Raft.Operator.Planning.Observation;
 namespace Raft.Operator.Effects.Observation;
 
 /// <summary>Reads the causes that appear only in events: rejected pods, and volumes that cannot be created or mounted.</summary>
-internal sealed class WarningReader(IKubernetes kubernetes, TimeProvider time)
+internal sealed class WarningReader(IKubernetes kubernetes, TimeProvider time) : IClusterState
 {
     /// <summary>How long a pod may take before its events are read, and how long the result is reused.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Raft.Operator.Effects;
 using Raft.Operator.Host;
 using Raft.Operator.Host.Options;
 
@@ -38,6 +39,18 @@ public sealed class OperatorHostTests
 
         var isPublished = typeof(OperatorHost).Assembly.GetReferencedAssemblies().Any(static one => one.Name == "KubeOps.Operator");
         Assert.Matches(isPublished ? @"^Running on KubeOps \d+\.\d+\.\d+$" : "^Running on the KubeOps substitute$", log.Messages[^1]);
+    }
+
+    [Fact]
+    public async Task Each_service_that_keeps_the_state_of_clusters_learns_of_their_deletion()
+    {
+        await using var application = Build();
+        var types = typeof(IClusterState).Assembly.GetTypes().Where(static type => type.GetInterfaces().Contains(typeof(IClusterState)));
+
+        var notified = application.Services.GetServices<IClusterState>().ToHashSet<object>();
+
+        Assert.NotEmpty(notified);
+        Assert.Equal(types.Select(application.Services.GetRequiredService).ToHashSet(), notified);
     }
 
     private static WebApplication Build() => OperatorHost.Build(
