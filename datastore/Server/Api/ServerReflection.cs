@@ -4,6 +4,7 @@ using Grpc.Reflection;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.Etcd.Elections;
 using Raft.Protocol.V1;
+using Raft.Server.Calls.Wire;
 
 namespace Raft.Server.Api;
 
@@ -26,6 +27,8 @@ internal static class ServerReflection
     {
         services.AddSingleton(new ReflectionServiceImpl(Described));
         services.AddSingleton(new ReflectionV1ServiceImpl(Described));
+        services.LimitLibraryRequests<ReflectionServiceImpl>();
+        services.LimitLibraryRequests<ReflectionV1ServiceImpl>();
         services.AddGrpcReflection();
     }
 }

@@ -10,6 +10,7 @@ namespace Raft.Server.Connections;
 /// The buffers of all connections. Kestrel's own pool keeps the buffers of a burst for many minutes, and pins them. No limit counts
 /// that memory, so a later burst of another kind could exhaust the heap. This pool leaves its surplus to the garbage collector.
 /// </summary>
+/// <remarks>Tested by <c>BlockPoolTests</c>.</remarks>
 /// <param name="keptBytesMax">The most that the pool keeps for reuse.</param>
 internal sealed class BlockPool(long keptBytesMax) : MemoryPool<byte>, IMemoryPoolFactory<byte>
 {

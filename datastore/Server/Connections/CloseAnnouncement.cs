@@ -11,6 +11,7 @@ namespace Raft.Server.Connections;
 /// Closes an HTTP/2 connection in two steps (RFC 9113, section 6.8). It first sends a GOAWAY that refuses no call, and tells Kestrel to
 /// close only once the calls in flight have arrived. Kestrel alone would refuse them, and gRPC's C core can then hang.
 /// </summary>
+/// <remarks>Tested by <c>StopTests.A_write_that_crosses_the_announcement_of_a_stop_is_served</c>.</remarks>
 internal sealed class CloseAnnouncement(IConnectionLifetimeNotificationFeature connection) : IConnectionLifetimeNotificationFeature
 {
     /// <summary>The time for the last calls to arrive. A client without an open call closes the connection sooner.</summary>

@@ -24,6 +24,7 @@ internal static class ConnectionSetup
     /// </summary>
     public const int MetadataCountMax = 1_000;
 
+    /// <remarks>Tested by <c>MetadataTests</c>.</remarks>
     public static void AcceptHeadersOfEtcdClients(this KestrelServerOptions kestrel)
     {
         kestrel.RequestHeaderEncodingSelector = HostEncoding.Selector;

@@ -24,6 +24,7 @@ namespace Raft.Server.Connections;
 /// A client may close its side right after a request and still read the response (RFC 9112, section 9.6), as <c>nc -N</c> does. Kestrel
 /// would abort the request, so <see cref="ConnectionClosed"/> is delayed to give the request time to complete.
 /// </para>
+/// <para>Tested by <c>CloseTests</c>.</para>
 /// </remarks>
 internal sealed class GracefulConnection : ConnectionContext, IDuplexPipe
 {

@@ -9,6 +9,7 @@ namespace Raft.Server.Connections;
 /// Reports EOF on an HTTP/1.1 connection separately from the preceding data. If a request body and EOF arrive in the same read, Kestrel
 /// rejects the request as incomplete even though the body is complete.
 /// </summary>
+/// <remarks>Tested by <c>CloseTests.An_http_1_client_receives_the_response_after_a_half_close</c>.</remarks>
 internal sealed class HalfClosedInput(IDuplexPipe transport) : PipeReader, IDuplexPipe
 {
     private readonly PipeReader _input = transport.Input;

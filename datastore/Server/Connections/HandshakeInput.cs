@@ -9,6 +9,7 @@ namespace Raft.Server.Connections;
 /// The input of a TLS connection. During the handshake, it passes on the client's bytes only within a turn, and ends the turn as soon as
 /// the handshake must wait for more. Only that waiting counts towards the timeout.
 /// </summary>
+/// <remarks>Tested by <c>HandshakeTests</c>.</remarks>
 /// <param name="stopping">Canceled when the server no longer wants the connection.</param>
 internal sealed class HandshakeInput(IDuplexPipe transport, HandshakeTurns turns, TimeProvider time, CancellationToken stopping)
     : PipeReader, IDuplexPipe

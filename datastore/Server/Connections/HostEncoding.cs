@@ -14,6 +14,7 @@ namespace Raft.Server.Connections;
 /// host to route requests, and etcd clients send values that are not valid host names: gRPC's C core joins the endpoints of a target with
 /// encoded commas, clients on a Unix socket send the socket path, and etcdctl 3.4 sends a URL. The encoding is the only part of header
 /// parsing that Kestrel lets an application replace.
+/// <para>Tested by <c>AuthorityTests</c>.</para>
 /// </remarks>
 internal sealed class HostEncoding : Encoding
 {

@@ -15,6 +15,7 @@ namespace Raft.Server.Connections;
 /// preface (RFC 9113, section 3.4). Kestrel selects the protocol from the TLS connection features (ALPN), so this class emulates those
 /// features when it detects the preface.
 /// </summary>
+/// <remarks>Tested by <c>ListenerTests</c>.</remarks>
 internal static class HttpPreface
 {
     /// <summary>The type of the first record that a TLS client sends (RFC 8446, section 5.1). No HTTP request starts with it.</summary>

@@ -10,6 +10,7 @@ namespace Raft.Server.Connections;
 /// Postpones the requested close of a connection that has just been opened or used, because its next request may be in flight. HTTP/1
 /// can announce a close only in a response, so that request is served, and its response is the last. Thread-safe.
 /// </summary>
+/// <remarks>Tested by <c>LastCallTests.A_json_client_that_reuses_its_connection_is_told_to_leave_in_a_response</c>.</remarks>
 internal sealed class ReuseNotice(IConnectionLifetimeNotificationFeature connection, TimeProvider time)
     : IConnectionLifetimeNotificationFeature
 {

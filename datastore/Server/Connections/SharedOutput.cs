@@ -9,6 +9,7 @@ namespace Raft.Server.Connections;
 /// The output of an HTTP/2 connection, into which another thread can insert one frame. Kestrel flushes only whole frames, so the frame is
 /// sent between the end of a flush and Kestrel's next write.
 /// </summary>
+/// <remarks>No test checks that behaviour of Kestrel directly. The tests of <see cref="CloseAnnouncement"/> depend on it.</remarks>
 /// <param name="tls">The stream below the transport, if the connection uses TLS.</param>
 internal sealed class SharedOutput(IDuplexPipe transport, Stream? tls) : PipeWriter, IDuplexPipe
 {

@@ -15,6 +15,7 @@ namespace Raft.Server.Connections;
 /// <remarks>
 /// Nothing is copied: the frame gets an unknown type in place, which Kestrel must discard (section 5.5). The start of a frame's header is
 /// therefore held back until the rest has arrived.
+/// <para>Tested by <c>UnsentResetFilterTests</c> and <c>ExpiredCallTests.The_reset_of_a_call_that_was_never_sent_is_ignored</c>.</para>
 /// </remarks>
 internal sealed class UnsentResetFilter(IDuplexPipe transport, TimeProvider time) : PipeReader, IDuplexPipe
 {

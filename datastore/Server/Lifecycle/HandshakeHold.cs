@@ -12,6 +12,7 @@ namespace Raft.Server.Lifecycle;
 /// Withholds HTTP/2's SETTINGS while the member catches up after its start. Most gRPC libraries use a connection only after that frame, so
 /// they send their calls to the other members, as with etcd. A client that sends a request anyway, such as the operator, is served.
 /// </summary>
+/// <remarks>Tested by <c>RestartTests.A_member_completes_a_handshake_only_once_it_has_caught_up_or_got_a_request</c>.</remarks>
 internal sealed class HandshakeHold(MemberHost host) : IHandshakeHold
 {
     /// <summary>The frames before a first request are far smaller. A client that sends more is left to Kestrel and its limits.</summary>

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 using Raft.Consensus;
-using Raft.Node;
 using Raft.Protocol.V1;
 using Raft.Server.Connections.Tls;
 using Raft.Server.Lifecycle.Running;
@@ -26,7 +25,7 @@ namespace Raft.Server.Lifecycle;
 /// loop.
 /// </remarks>
 internal sealed class MemberHost(
-    ServerOptions options, PeerCertificates certificates, PeerEndpoint endpoint, IHostApplicationLifetime lifetime, TimeProvider time,
+    ServerOptions options, MemberCertificates certificates, PeerEndpoint endpoint, IHostApplicationLifetime lifetime, TimeProvider time,
     StopSignals processSignals, StopProgress stopProgress, AuditLog audit, LimitTable limits, ILoggerFactory loggers)
     : IAsyncDisposable
 {
@@ -318,12 +317,9 @@ internal sealed class MemberHost(
         ClusterId = 0,
         Self = MemberId.None,
         SoftwareVersion = ProductVersion.Own,
-        ClientTls = () => certificates.Files?.ForClient() ?? new(),
+        ClientTls = () => certificates.Peer?.ForClient() ?? new(),
 
         // Without a revocation list, an old certificate does an open connection no harm.
-        GetCertificateVersion = certificates.Files is { CanRevoke: true } files ? files.GetVersion : null,
+        GetCertificateVersion = certificates.Peer is { CanRevoke: true } files ? files.GetVersion : null,
     };
 }
-
-/// <summary>The certificates for connections to peers, or null if peer TLS is disabled.</summary>
-internal sealed record PeerCertificates(CertificateFiles? Files);

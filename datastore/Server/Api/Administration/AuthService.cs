@@ -265,7 +265,7 @@ internal sealed class AuthService(
         var member = host.Require();
         await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
         var identity = await callers.AuthenticateAsync(member, context);
-        using var view = member.Node.Store.OpenView();
+        using var view = member.Store.OpenView();
         return (member, view.Auth, identity);
     }
 
@@ -275,11 +275,11 @@ internal sealed class AuthService(
     /// </summary>
     private static AuthState GetAuth(RunningMember member)
     {
-        using var view = member.Node.Store.OpenView();
+        using var view = member.Store.OpenView();
         return view.Auth;
     }
 
-    private KnownPasswords GetKnownPasswords(RunningMember member) => _known.GetOrAdd(member.Node.Store, static store => new(store));
+    private KnownPasswords GetKnownPasswords(RunningMember member) => _known.GetOrAdd(member.Store, static store => new(store));
 
     /// <summary>
     /// Verifies the password. Failed logins are logged only for existing users, because people sometimes type their password into the user

@@ -63,7 +63,7 @@ internal sealed class MaintenanceService(
             response.Errors.Add(NodeError.NoLeader.Message);
         }
 
-        if (member.Store.Damage.IsFound)
+        if (member.Files.Damage.IsFound)
         {
             response.Errors.Add(NodeError.Damaged.Message);
         }
@@ -82,7 +82,7 @@ internal sealed class MaintenanceService(
             response.Errors.Add("raftserver: the volumes of a majority are full");
         }
 
-        using var view = member.Node.Store.OpenView();
+        using var view = member.Store.OpenView();
         response.Errors.AddRange(view.Alarms().Select(Format));
         response.DowngradeInfo = view.Downgrade;
         return Task.FromResult(response);
@@ -104,7 +104,7 @@ internal sealed class MaintenanceService(
             // Any user may list the alarms, because `etcdctl endpoint health` does so.
             await callers.RequireUserAsync(member, context);
             await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
-            using var view = member.Node.Store.OpenView();
+            using var view = member.Store.OpenView();
             return new AlarmResponse { Header = member.CompleteHeader(null), Alarms = { view.Alarms(request.Alarm) } };
         }
 
@@ -139,7 +139,7 @@ internal sealed class MaintenanceService(
             {
                 throw RpcErrors.Create(NodeError.Stopped);
             }
-            catch (StoreException error) when (attempt < RewriteAttempts && !member.Store.Damage.IsFound)
+            catch (StoreException error) when (attempt < RewriteAttempts && !member.Files.Damage.IsFound)
             {
                 // On a nearly full volume, other merges can hold the room that this one needs, and then free more.
                 logger.BackgroundTaskFailed("Defragmenting", RewriteRetryDelay, error.Message);
@@ -173,7 +173,7 @@ internal sealed class MaintenanceService(
         {
             await CatchUpBrieflyAsync(member, Call.Of(context).Deadline, canceled.Token);
             await exports.SendAsync(
-                Call.Of(context).Caller, member.Node.Store,
+                Call.Of(context).Caller, member.Store,
                 () => member.Pace.Begin(StorePace.GetYieldTime(Call.Of(context).Deadline.Remaining), canceled.Token),
                 (chunk, ended) =>
                 {
@@ -225,7 +225,7 @@ internal sealed class MaintenanceService(
     private static async Task<DowngradeResponse> ValidateAsync(RunningMember member, ServerCallContext context)
     {
         await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
-        using var view = member.Node.Store.OpenView();
+        using var view = member.Store.OpenView();
         RpcErrors.ThrowIfError(view.Downgrade.Enabled ? StoreError.DowngradeInProgress : null);
         return new DowngradeResponse();
     }
@@ -253,7 +253,7 @@ internal sealed class MaintenanceService(
         }
         catch (Exception error) when (error is TimeoutException or RequestRejectedException)
         {
-            logger.SavingOldState(member.Node.Store.Revision);
+            logger.SavingOldState(member.Store.Revision);
         }
     }
 }

@@ -123,7 +123,7 @@ internal sealed class MemberStatusService(MemberHost host, Readiness readiness, 
         response.IsLearner = status.IsLearner;
         response.ClusterVersion = member.Node.ClusterVersion;
         response.MaxClusterVersion = Protocol.ClusterVersion.Latest;
-        response.StoreBytes = member.Store.SizeBytes.Total;
+        response.StoreBytes = member.Files.SizeBytes.Total;
         response.QuotaBytes = options.QuotaBackendBytes;
         response.QuotaUsedBytes = member.Space.QuotaUsedBytes;
         response.QuotaCompactionUnixMinutes = member.Space.QuotaCompactionUnixMs / TimeSpan.MillisecondsPerMinute;
@@ -133,9 +133,9 @@ internal sealed class MemberStatusService(MemberHost host, Readiness readiness, 
                 new MemberAilment { MemberId = id.Value, Name = ailment.ToString(), Description = MemberHealth.Describe(ailment) });
         }
 
-        using var view = member.Node.Store.OpenView();
+        using var view = member.Store.OpenView();
         response.Alarms.AddRange(view.Alarms());
-        response.Standby = member.Node.Store.Standby.CalculateSize() > 0 ? member.DescribeStandby(time) : null;
+        response.Standby = member.Store.Standby.CalculateSize() > 0 ? member.DescribeStandby(time) : null;
         if (response.Standby?.State.Report?.Comparison is { } comparison)
         {
             // This is a user's key, and the caller may have no right to read it.

@@ -20,7 +20,7 @@ internal sealed class RevisionsService(MemberHost host, CallerAuthenticator call
         var member = host.Require();
         await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
         var identity = await callers.AuthenticateAsync(member, context);
-        var result = await reads.RunAsync(context.GetHttpContext(), member.Node.Store, (store, observer) =>
+        var result = await reads.RunAsync(context.GetHttpContext(), member.Store, (store, observer) =>
         {
             using var view = store.OpenView();
             return view.ListChanges(request, identity, observer, time.GetUtcNow().ToUnixTimeMilliseconds());
@@ -33,7 +33,7 @@ internal sealed class RevisionsService(MemberHost host, CallerAuthenticator call
     public override async Task<LocateResponse> Locate(LocateRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        var response = await reads.RunAsync(context.GetHttpContext(), member.Node.Store, (store, observer) =>
+        var response = await reads.RunAsync(context.GetHttpContext(), member.Store, (store, observer) =>
         {
             using var view = store.OpenView();
             return view.Locate(request, observer, time.GetUtcNow().ToUnixTimeMilliseconds());

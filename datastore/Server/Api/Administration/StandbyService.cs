@@ -39,7 +39,7 @@ internal sealed class StandbyService(MemberHost host, ServerOptions options, Pro
 
     public override Task<PasswordHashes> ReadPasswords(ReadPasswordsRequest request, ServerCallContext context)
     {
-        var auth = host.Require().Node.Store.Auth;
+        var auth = host.Require().Store.Auth;
         var users = auth.Users.Select(name => new PasswordHashes.Types.User { Name = name, Hash = auth.FindUser(name)!.PasswordHash });
         return Task.FromResult(new PasswordHashes { Users = { users } });
     }
@@ -68,7 +68,7 @@ internal sealed class StandbyService(MemberHost host, ServerOptions options, Pro
     {
         try
         {
-            while (member.Node.Store.Standby.IsFrozen)
+            while (member.Store.Standby.IsFrozen)
             {
                 await member.Node.ProbeRenewalsAsync();
                 await Task.Delay(PollInterval, time, cancellationToken);

@@ -28,7 +28,7 @@ internal sealed class TenantsService(
         var member = host.Require();
         await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
         var identity = await callers.AuthenticateAsync(member, context);
-        var result = await reads.RunAsync(context.GetHttpContext(), member.Node.Store, (store, observer) =>
+        var result = await reads.RunAsync(context.GetHttpContext(), member.Store, (store, observer) =>
         {
             using var view = store.OpenView();
             return view.Usage(request, identity, observer);
@@ -55,7 +55,7 @@ internal sealed class TenantsService(
     public override Task<ListQuotasResponse> ListQuotas(ListQuotasRequest request, ServerCallContext context)
     {
         var member = host.Require();
-        using var view = member.Node.Store.OpenView();
+        using var view = member.Store.OpenView();
         var header = new Protocol.Etcd.ResponseHeader { Revision = view.Revision };
         return Task.FromResult(new ListQuotasResponse { Header = member.CompleteHeader(header), Quotas = { view.Quotas() } });
     }
@@ -63,7 +63,7 @@ internal sealed class TenantsService(
     /// <summary>A promotion or a restore in place copies the quotas right after the freeze, and would lose a later change.</summary>
     private static void RefuseIfFrozen(RunningMember member)
     {
-        var state = member.Node.Store.Standby;
+        var state = member.Store.Standby;
         RpcErrors.ThrowIfError(state.IsFrozen ? StandbyErrors.ForClients(state) : null);
     }
 }

@@ -55,7 +55,7 @@ internal sealed class ArchiveService(
         var response = new PositionResponse { MemberName = options.Name };
         await RunAsync(request.Hash ? _hashes : null, context, async call =>
         {
-            using var view = call.Member.Node.Store.OpenView();
+            using var view = call.Member.Store.OpenView();
             var status = call.Member.Node.Status.Consensus;
             response.ClusterId = call.Member.Identity.ClusterId;
             response.MemberId = call.Member.Identity.MemberId;
@@ -80,7 +80,7 @@ internal sealed class ArchiveService(
 
     public override Task<AccessRecords> ReadAccess(ReadAccessRequest request, ServerCallContext context)
     {
-        using var view = host.Require().Node.Store.OpenView();
+        using var view = host.Require().Store.OpenView();
         return Task.FromResult(view.ReadAccess());
     }
 

@@ -34,7 +34,7 @@ internal sealed class LeaderMonitor : IDisposable
     public static LeaderMonitor? Start(
         RunningMember member, ServerCallContext context, ServerOptions options, CancellationTokenSource ended) =>
         context.GetHttpContext().RequiresLeader()
-            ? new(() => member.WorksWithLeader && !member.Node.Store.Standby.IsFrozen, options.ElectionTimeout, ended)
+            ? new(() => member.WorksWithLeader && !member.Store.Standby.IsFrozen, options.ElectionTimeout, ended)
             : null;
 
     /// <exception cref="RpcException">The stream was canceled because the cluster has no leader.</exception>

@@ -15,7 +15,7 @@ internal static class ResponseHeaders
     /// </summary>
     public static ResponseHeader CompleteHeader(this RunningMember member, ResponseHeader? header)
     {
-        header ??= new ResponseHeader { Revision = member.Node.Store.Revision };
+        header ??= new ResponseHeader { Revision = member.Store.Revision };
         header.ClusterId = member.Identity.ClusterId;
         header.MemberId = member.Identity.MemberId;
         header.RaftTerm = member.Node.Status.Consensus.Term.Value;

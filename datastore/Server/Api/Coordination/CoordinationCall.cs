@@ -113,7 +113,7 @@ internal sealed class CoordinationCall(
     /// <exception cref="RpcException">The caller has lost its access.</exception>
     public void RequireReadable(RangeRequest range)
     {
-        var auth = member.Node.Store.Auth;
+        var auth = member.Store.Auth;
         var identity = Call.Of(context).Login!.Identify(auth);
         RpcErrors.ThrowIfError(auth.CheckRead(identity, range.Key, range.RangeEnd));
     }

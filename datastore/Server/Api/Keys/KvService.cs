@@ -135,14 +135,14 @@ internal sealed class KvService(
         try
         {
             // A damaged member reads before it sends. Otherwise, each retry of a failing list would transfer a whole response.
-            if (member.Store.Damage.IsFound)
+            if (member.Files.Damage.IsFound)
             {
                 await CreateSender(member, request, identity, new DiscardingWriter(), context).SendAsync();
             }
 
             var sender = CreateSender(member, request, identity, writer, context);
             await sender.SendAsync();
-            member.Node.Store.Operations.Count(new RangeResponse());
+            member.Store.Operations.Count(new RangeResponse());
             var call = Call.Of(context);
             call.Response = new RangeResponse { Header = sender.Header };
             call.SentParts = new(sender.SentBytes, sender.ClientTime);
@@ -158,7 +158,7 @@ internal sealed class KvService(
         RunningMember member, RangeRequest request, AuthIdentity? identity, ListWriter writer, HttpContext context)
     {
         var list = new RangeList(
-            () => host.Require() == member ? member.Node.Store.OpenView() : throw RpcErrors.StoreClosed(), request, identity);
+            () => host.Require() == member ? member.Store.OpenView() : throw RpcErrors.StoreClosed(), request, identity);
         return new(new(list, member.CompleteHeader, () => member.Requests, host.Stopped), writer, context, responses, reads, time);
     }
 
@@ -229,20 +229,20 @@ internal sealed class KvService(
     /// <summary>Reads a single key. Returns null if the value must wait for memory, because a waiting call must not hold it.</summary>
     private RangeResponse? TryReadKey(RunningMember member, RangeRequest request, AuthIdentity? identity, HttpContext context)
     {
-        using var view = member.Node.Store.OpenView();
+        using var view = member.Store.OpenView();
         var result = view.Range(request, identity);
         return result.IsRejected || responses.TryReserve(context, ResponseSize.Of(result.Response)) ? Complete(member, result) : null;
     }
 
     private static RangeResponse Read(RunningMember member, RangeRequest request, AuthIdentity? identity, IReadObserver report)
     {
-        using var view = member.Node.Store.OpenView();
+        using var view = member.Store.OpenView();
         return Complete(member, view.Range(request, identity, report));
     }
 
     private static TxnResponse Read(RunningMember member, TxnRequest request, AuthIdentity? identity, IReadObserver report)
     {
-        using var view = member.Node.Store.OpenView();
+        using var view = member.Store.OpenView();
         return member.CompleteHeader(Complete(member, view.Txn(request, identity, report)));
     }
 
@@ -251,14 +251,14 @@ internal sealed class KvService(
 
     /// <summary>Another cluster can have later writes than a standby or a frozen source. Call this after the read barrier.</summary>
     private static void RequireServing(RunningMember member, bool isSerializable, Call call) => RpcErrors.ThrowIfError(
-        !isSerializable && call.Policy.Has(MethodTraits.NotOnStandby) ? StandbyErrors.ForClients(member.Node.Store.Standby) : null);
+        !isSerializable && call.Policy.Has(MethodTraits.NotOnStandby) ? StandbyErrors.ForClients(member.Store.Standby) : null);
 
     /// <summary>Counts the operation and fills in the response header. Throws if the store returned an error.</summary>
     private static TResponse Complete<TResponse>(RunningMember member, StoreResult<TResponse> result)
         where TResponse : class, IMessage
     {
         RpcErrors.ThrowIfError(result.Error);
-        member.Node.Store.Operations.Count(result.Response);
+        member.Store.Operations.Count(result.Response);
         if (result.Response is RangeResponse range)
         {
             range.Header = member.CompleteHeader(range.Header);

@@ -117,7 +117,7 @@ internal sealed class LeaseService(
             // Read the keys on this member. Sending them from the leader would delay replication if the lease has millions of keys.
             await member.Node.ReadBarrierAsync(Call.Of(context).Deadline);
             var identity = await callers.AuthenticateAsync(member, context);
-            response = await LeaseKeysRead.RunAsync(reads, context.GetHttpContext(), member.Node.Store, identity, response);
+            response = await LeaseKeysRead.RunAsync(reads, context.GetHttpContext(), member.Store, identity, response);
         }
 
         response.Header = member.CompleteHeader(response.Header);
@@ -135,7 +135,7 @@ internal sealed class LeaseService(
 
     private static LeaseLeasesResponse ReadLeases(RunningMember member, AuthIdentity? identity, ReadProgress report)
     {
-        using var view = member.Node.Store.OpenView();
+        using var view = member.Store.OpenView();
         RpcErrors.ThrowIfError(view.Auth.CheckUser(identity));
         var isRestricted = view.Auth.CheckRoot(identity) is not null;
         var response = new LeaseLeasesResponse { Header = member.CompleteHeader(new ResponseHeader { Revision = view.Revision }) };
@@ -181,7 +181,7 @@ internal sealed class LeaseService(
             {
                 // The barrier makes the first batch visible on this member, and fails if the member stops or has no leader.
                 await member.Node.ReadBarrierAsync();
-                using var view = member.Node.Store.OpenView();
+                using var view = member.Store.OpenView();
                 if (view.FindLease(lease) is not { IsRevoking: true })
                 {
                     return view.Revision;

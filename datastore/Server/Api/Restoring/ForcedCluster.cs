@@ -91,7 +91,7 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, Audi
         };
         await host.FormClusterAsync(
             identity, static () => { }, directory => PrepareAsync(directory, identity, request, isListening: false), default);
-        audit.AddEvent("ForceNewCluster", host.Require().Node.Store.Revision, request);
+        audit.AddEvent("ForceNewCluster", host.Require().Store.Revision, request);
     }
 
     /// <summary>After a crash, only the log may have the latest membership changes.</summary>
@@ -133,7 +133,7 @@ internal sealed class ForcedCluster(MemberHost host, ServerOptions options, Audi
     private async Task PrepareAsync(string directory, MemberIdentity identity, ForceNewClusterRequest request, bool isListening)
     {
         var member = host.Require();
-        using var state = await RestoredState.FromStoreAsync(directory, member.Store);
+        using var state = await RestoredState.FromStoreAsync(directory, member.Files);
 
         // Apply the uncommitted entries too: the lost leader may have committed and acknowledged them.
         var (_, entries) = await member.Node.ReadLogAsync(new(state.Position.LogIndex + 1), new(request.LastLogIndex), long.MaxValue)

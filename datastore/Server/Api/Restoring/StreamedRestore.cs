@@ -89,7 +89,7 @@ internal sealed class StreamedRestore(MemberHost host, ServerOptions options, IL
             },
             async directory => response = await RestoreAsync(directory, identity, start, requests, cancellationToken),
             cancellationToken);
-        using var view = host.Require().Node.Store.OpenView();
+        using var view = host.Require().Store.OpenView();
         response.Revision = view.Revision;
         return response;
     }

@@ -38,7 +38,7 @@ internal sealed class WatchAccess(
         try
         {
             var identity = await callers.AuthenticateAsync(member, context);
-            var auth = member.Node.Store.Auth;
+            var auth = member.Store.Auth;
             RpcErrors.ThrowIfError(auth.CheckRead(identity, range.First, range.RangeEnd));
             _login ??= callers.CreateLastingLogin(member, identity, auth, context);
             var isAdmitted = await accounting.AdmitWatchAsync(request.Key);
@@ -53,13 +53,13 @@ internal sealed class WatchAccess(
     }
 
     /// <summary>Whether <see cref="EndRevokedAsync"/> may have work. Thread-safe.</summary>
-    public bool NeedsCheck() => _login is { } login && (_checked is not { } before || login.IsAffected(before, member.Node.Store.Auth));
+    public bool NeedsCheck() => _login is { } login && (_checked is not { } before || login.IsAffected(before, member.Store.Auth));
 
     /// <summary>Cancels the watchers whose permission has been removed.</summary>
     /// <exception cref="RpcException">The whole stream must end.</exception>
     public ValueTask EndRevokedAsync(WatchChannel stream)
     {
-        var (auth, before) = (member.Node.Store.Auth, _checked);
+        var (auth, before) = (member.Store.Auth, _checked);
         if (_login is not { } login || auth == before)
             return ValueTask.CompletedTask;
 

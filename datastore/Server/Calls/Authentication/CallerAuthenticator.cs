@@ -52,7 +52,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
         if (IsEnabled(member, context.GetHttpContext()))
         {
             var identity = await ResolveAsync(member, context.GetHttpContext());
-            RpcErrors.ThrowIfError(member.Node.Store.Auth.CheckRoot(identity));
+            RpcErrors.ThrowIfError(member.Store.Auth.CheckRoot(identity));
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
         if (IsEnabled(member, context.GetHttpContext()))
         {
             var identity = await ResolveAsync(member, context.GetHttpContext());
-            RpcErrors.ThrowIfError(member.Node.Store.Auth.CheckUser(identity));
+            RpcErrors.ThrowIfError(member.Store.Auth.CheckUser(identity));
         }
     }
 
@@ -89,7 +89,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
     public async ValueTask KeepLoginAsync(RunningMember member, ServerCallContext context)
     {
         var identity = await AuthenticateAsync(member, context);
-        Call.Of(context).Login ??= CreateLastingLogin(member, identity, member.Node.Store.Auth, context.GetHttpContext());
+        Call.Of(context).Login ??= CreateLastingLogin(member, identity, member.Store.Auth, context.GetHttpContext());
     }
 
     /// <summary>Returns the caller of a stream of renewals. It can outlive the context.</summary>
@@ -100,7 +100,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
     /// <summary>Returns the user whose account a call is charged to, or null. It never waits, and grants no access.</summary>
     public string? FindUser(RunningMember? member, HttpContext context)
     {
-        if (member is not { Node.Store.Auth.IsEnabled: true })
+        if (member is not { Store.Auth.IsEnabled: true })
         {
             return null;
         }
@@ -110,7 +110,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
             return Call.Of(context).IsJson ? null : FindCertified(member, context)?.User;
         }
 
-        return tokens.FindUser(member.Node.Store, token);
+        return tokens.FindUser(member.Store, token);
     }
 
     /// <summary>
@@ -120,7 +120,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
     public CallerProof Describe(RunningMember? member, HttpContext context)
     {
         var call = Call.Of(context);
-        var auth = member?.Node.Store.Auth;
+        var auth = member?.Store.Auth;
         var certified = call.Caller.Certificate is { } certificate ? _commonNames.GetValue(certificate, CommonName.Of) : null;
         if (call.Request is AuthenticateRequest login)
         {
@@ -145,14 +145,14 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
     /// <summary>Checks the gate again, because authentication may have been disabled since a stream or a slow request passed it.</summary>
     private bool IsEnabled(RunningMember member, HttpContext context)
     {
-        var auth = member.Node.Store.Auth;
+        var auth = member.Store.Auth;
         return gate.Admits(auth, context) ? auth.IsEnabled : throw new RpcException(AuthGate.Closed);
     }
 
     private async ValueTask<AuthIdentity?> ResolveAsync(RunningMember member, HttpContext context)
     {
         var call = Call.Of(context);
-        var identity = call.Login is { } login ? login.Identify(member.Node.Store.Auth) : await IdentifyAsync(member, context);
+        var identity = call.Login is { } login ? login.Identify(member.Store.Auth) : await IdentifyAsync(member, context);
         call.Caller.User = identity?.User;
         if (gate.Admits(auth: null, context))
         {
@@ -171,7 +171,7 @@ internal sealed class CallerAuthenticator(ServerOptions options, AuthGate gate, 
 
     private AuthIdentity? FindCertified(RunningMember member, HttpContext context) =>
         options.ClientTls.RequireClientCertificate && FindCommonName(context) is { Length: > 0 } name
-            ? new AuthIdentity { User = name, AuthRevision = member.Node.Store.Auth.Revision, PasswordStamp = 0 }
+            ? new AuthIdentity { User = name, AuthRevision = member.Store.Auth.Revision, PasswordStamp = 0 }
             : null;
 
     /// <summary>

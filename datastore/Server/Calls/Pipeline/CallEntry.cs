@@ -27,7 +27,7 @@ internal sealed class CallEntry(MemberHost host, AuthGate gate, CallLimiter limi
         // A member that has not caught up does not know whether authentication is on. The guard asks the gate once it does.
         var member = host.Running;
         var waitsForStart = call.Policy.AwaitsStart && member is { Start.HasCaughtUp: false };
-        if (!waitsForStart && !gate.Admits(member?.Node.Store.Auth, call.IsJson ? null : context))
+        if (!waitsForStart && !gate.Admits(member?.Store.Auth, call.IsJson ? null : context))
             return AuthGate.Closed;
 
         // A retry after a timeout can have a timeout of zero. gRPC for ASP.NET Core would run it without any deadline.

@@ -121,7 +121,7 @@ internal sealed class MethodGuard(
     private void CheckState(RunningMember member, Call call, HttpContext context)
     {
         var policy = call.Policy;
-        if (policy.AwaitsStart && !gate.Admits(member.Node.Store.Auth, context))
+        if (policy.AwaitsStart && !gate.Admits(member.Store.Auth, context))
             throw new RpcException(AuthGate.Closed);
 
         var isForLearner = policy.Has(MethodTraits.OnLearner)

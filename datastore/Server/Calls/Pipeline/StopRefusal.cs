@@ -12,6 +12,9 @@ namespace Raft.Server.Calls.Pipeline;
 /// Tells a gRPC library that a stopping member could not serve a call, for example by the shutdown timeout. Some libraries then repeat it
 /// on another member, even a write, which they would not do after the status UNAVAILABLE.
 /// </summary>
+/// <remarks>
+/// Tested by <c>RestartTests.A_waiting_call_ends_at_its_deadline_and_the_shutdown_timeout_refuses_it_so_that_its_library_repeats_it</c>.
+/// </remarks>
 internal static class StopRefusal
 {
     /// <summary>The HTTP/2 error code REFUSED_STREAM (RFC 9113, section 8.7).</summary>

@@ -104,7 +104,7 @@ internal sealed class CallAudit(AuditLog log, MemberHost host, CallerAuthenticat
         {
             Caller = call.Caller,
             Proof = callers.Describe(host.Running, context),
-            Auth = host.Running?.Node.Store.Auth,
+            Auth = host.Running?.Store.Auth,
             Status = status,
             Request = call.Command?.Txn ?? call.Request,
             Response = response,

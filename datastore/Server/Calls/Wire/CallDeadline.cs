@@ -12,6 +12,7 @@ namespace Raft.Server.Calls.Wire;
 /// <see cref="HttpContext.RequestAborted"/> alone is not enough, because the server no longer signals it once it has answered that the
 /// deadline has passed.
 /// </summary>
+/// <remarks>Tested by <c>GrpcHeaderTests</c> and <c>ExpiredCallTests.A_deadline_ends_a_watch_only_after_its_current_message</c>.</remarks>
 internal sealed class CallDeadline : ICaller
 {
     public static readonly Status Exceeded = new(StatusCode.DeadlineExceeded, "Deadline Exceeded");

@@ -9,6 +9,7 @@ namespace Raft.Server.Calls.Wire;
 /// The statuses for requests that cannot be decoded. The codes match other gRPC implementations, whereas gRPC for ASP.NET Core would report
 /// such requests as handler failures.
 /// </summary>
+/// <remarks>Tested by <c>MalformedRequestTests</c>.</remarks>
 internal static class MalformedRequests
 {
     public static readonly Status Undecodable = new(StatusCode.Internal, "raftserver: the request body could not be decoded");

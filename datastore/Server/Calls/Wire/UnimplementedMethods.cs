@@ -8,6 +8,7 @@ namespace Raft.Server.Calls.Wire;
 /// Rejects calls to unknown methods. gRPC's built-in handling is not used, because it adds parameterized routes that slow down routing for
 /// every call.
 /// </summary>
+/// <remarks>Tested by <c>ResponseFormatTests.Responds_to_unknown_methods_with_UNIMPLEMENTED</c>.</remarks>
 internal static class UnimplementedMethods
 {
     private static readonly Status Unimplemented = new(StatusCode.Unimplemented, "Method is unimplemented.");

@@ -8,6 +8,7 @@ using System.Security.Cryptography;
 namespace Raft.Server.Connections.Tls;
 
 /// <summary>OpenSSL keeps two buffers of 17 KiB for each connection, although most connections are idle.</summary>
+/// <remarks>Tested by <c>RecordBuffersTests</c>.</remarks>
 internal static class RecordBuffers
 {
     private const int SetMode = 33; // SSL_CTRL_MODE in ssl.h

@@ -39,9 +39,9 @@ internal static class MemberTasks
             "Publishing the name and client URLs", _ => member.HasLeader ? member.Attributes.PublishAsync() : Task.CompletedTask,
             options.HeartbeatInterval);
         var conversion = new StoreConversion(
-            node.Store, member.Store, member.Rewrites, node.ConvertStoreAsync, options.QuotaBackendBytes, time, logger);
+            node.Store, member.Files, member.Rewrites, node.ConvertStoreAsync, options.QuotaBackendBytes, time, logger);
         tasks.StartPeriodic(
-            "Converting the store", stop => member.Store.Damage.IsFound ? Task.CompletedTask : conversion.RunAsync(stop));
+            "Converting the store", stop => member.Files.Damage.IsFound ? Task.CompletedTask : conversion.RunAsync(stop));
         var logEnd = node.Status.Consensus.Last.Index;
         tasks.Start(
             "Counting the keys",

@@ -11,6 +11,7 @@ using Raft.Server.Settings;
 using Raft.Server.Upkeep;
 using Raft.Server.Upkeep.Corruption;
 using Raft.Server.Upkeep.Space;
+using Raft.Serving;
 using Raft.Storage;
 using Raft.Storage.Disk;
 using Raft.Storage.Log;
@@ -34,10 +35,10 @@ internal sealed class RunningMember : IAsyncDisposable
     private bool _isStoreSaved;
 
     public RunningMember(
-        MemberIdentity identity, WriteAheadLog log, RocksStore store, PeerTransport transport, NodeLoop loop, Node.Node node,
+        MemberIdentity identity, WriteAheadLog log, RocksStore files, PeerTransport transport, NodeLoop loop, Node.Node node,
         SpaceWait spaceWait, ServerOptions options, LimitTable limits, AuditLog audit, TimeProvider time, ILoggerFactory loggers)
     {
-        (Identity, _log, Store, _transport, _loop, Node) = (identity, log, store, transport, loop, node);
+        (Identity, _log, Files, _transport, _loop, Node) = (identity, log, files, transport, loop, node);
         _logger = loggers.CreateLogger<RunningMember>();
         _watchLoop = new WatchLoop(node.Watches);
         Fleet = new FleetQueue(
@@ -47,11 +48,11 @@ internal sealed class RunningMember : IAsyncDisposable
         Pace = new StorePace(() => node.HasQueue || ThreadPool.PendingWorkItemCount > processors, limits.StoreWork, time);
         MemberConfiguration.ReportUse(limits, node, Pace, Fleet);
         log.Synced = Pace.Delay.Add;
-        Hashing = new StateHashing(node, store.Damage, Pace, limits);
+        Hashing = new StateHashing(node, files.Damage, Pace, limits);
         Tasks = new BackgroundTaskRunner(time, _logger);
         _spaceWait = spaceWait;
         Actions = new OwnActions(node, audit);
-        Space = new SpaceKeeper(node, Actions, store, () => log.SpareBytes, options, time, _logger);
+        Space = new SpaceKeeper(node, Actions, files, () => log.SpareBytes, options, time, _logger);
         Attributes = new AttributePublisher(
             new MemberAttributes
             {
@@ -74,7 +75,11 @@ internal sealed class RunningMember : IAsyncDisposable
 
     public Node.Node Node { get; }
 
-    public RocksStore Store { get; }
+    /// <summary>The replicated state: keys, leases, users and alarms.</summary>
+    public ConcurrentStore Store => Node.Store;
+
+    /// <summary>The files that hold the <see cref="Store"/>.</summary>
+    public RocksStore Files { get; }
 
     public StorePace Pace { get; }
 
@@ -119,7 +124,7 @@ internal sealed class RunningMember : IAsyncDisposable
     public long LateHeartbeats => _loop.LateHeartbeats;
 
     /// <summary>A number that grows with each write and each read.</summary>
-    public long Requests => (long)Node.Status.Consensus.Applied.Value + Node.Store.Operations.Ranges;
+    public long Requests => (long)Node.Status.Consensus.Applied.Value + Store.Operations.Ranges;
 
     public bool HasLeader => Node.Status.Consensus.Leader != MemberId.None;
 
@@ -151,7 +156,7 @@ internal sealed class RunningMember : IAsyncDisposable
     {
         await Node.DrainAsync().WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Node.RejectRequests();
-        Store.CancelRewrites();
+        Files.CancelRewrites();
         _logger.ReadyToStop();
     }
 
@@ -163,7 +168,7 @@ internal sealed class RunningMember : IAsyncDisposable
     {
         _spaceWait.End();
         Node.Stop();
-        Store.CancelRewrites();
+        Files.CancelRewrites();
         await Tasks.StopAsync();
         await _transport.DisposeAsync();
     }
@@ -175,7 +180,7 @@ internal sealed class RunningMember : IAsyncDisposable
     {
         progress.Step = "stopping the background tasks";
         _spaceWait.End();
-        Store.CancelRewrites();
+        Files.CancelRewrites();
         await Tasks.StopAsync();
 
         progress.Step = "closing the connections to the other members";
@@ -192,7 +197,7 @@ internal sealed class RunningMember : IAsyncDisposable
         _log.Dispose();
 
         progress.Step = "saving the store";
-        Node.Store.Dispose();
+        Store.Dispose();
         lock (_saving)
         {
             SaveStore();
@@ -200,7 +205,7 @@ internal sealed class RunningMember : IAsyncDisposable
         }
 
         progress.Step = "closing the store";
-        Store.Dispose();
+        Files.Dispose();
         Tasks.Dispose();
     }
 
@@ -216,7 +221,7 @@ internal sealed class RunningMember : IAsyncDisposable
 
             try
             {
-                Store.FlushLast();
+                Files.FlushLast();
             }
             catch (IOException error)
             {

@@ -9,7 +9,7 @@ internal static class StandbyDescription
 {
     public static StandbyStatus DescribeStandby(this RunningMember member, TimeProvider time)
     {
-        using var view = member.Node.Store.OpenView();
+        using var view = member.Store.OpenView();
         return new()
         {
             Header = new()

@@ -13,6 +13,7 @@ namespace Raft.Server.Lifecycle.Stopping;
 /// The steps between the signal to stop and the end of the web server. The member serves every call that has arrived, because libraries
 /// repeat only some refused calls: gRPC's C core those above a GOAWAY's ID, and Go those of up to 256 KiB.
 /// </summary>
+/// <remarks>Tested by <c>StopTests</c>, <c>EveryMethodStopTests</c> and <c>LastCallTests</c>.</remarks>
 internal sealed class GracefulStop(
     MemberHost host, ListenSockets sockets, ConnectionLimiter ports, AcceptedConnections clients, StopSignals signals,
     StopProgress progress, PeerEndpoint peers, SilentConnections silent, ServerOptions options, TimeProvider time)

@@ -72,7 +72,7 @@ internal static class HealthEndpoints
 
     private static string? GetDowngrade(RunningMember? member)
     {
-        using var view = member?.Node.Store.OpenView();
+        using var view = member?.Store.OpenView();
         return view?.Downgrade is { Enabled: true } downgrade ? downgrade.TargetVersion : null;
     }
 

@@ -50,9 +50,9 @@ internal sealed class Readiness(MemberHost host)
         "non_learner", _ => new(host.Running is not { } member ? NotRunning : member.Node.Status.IsLearner ? "member is a learner" : null));
 
     /// <summary>Why load balancers must avoid a standby or a frozen source, or null. Its pods stay ready for the agent.</summary>
-    public string? StandbyError => host.Running is { } member ? StandbyErrors.ForClients(member.Node.Store.Standby)?.Message : null;
+    public string? StandbyError => host.Running is { } member ? StandbyErrors.ForClients(member.Store.Standby)?.Message : null;
 
-    private bool IsDamaged => host.Running is { Store.Damage.IsFound: true };
+    private bool IsDamaged => host.Running is { Files.Damage.IsFound: true };
 
     /// <summary>Describes why the member is not running.</summary>
     private string NotRunning => host switch
@@ -77,7 +77,7 @@ internal sealed class Readiness(MemberHost host)
 
         if (host.Running is { } member)
         {
-            using var view = member.Node.Store.OpenView();
+            using var view = member.Store.OpenView();
             var alarms = view.Alarms().Select(static alarm => alarm.Alarm.ToString().ToUpperInvariant()).Except(excluded);
             if (alarms.FirstOrDefault() is { } alarm)
             {
@@ -156,7 +156,7 @@ internal sealed class Readiness(MemberHost host)
 
     private bool IsCorrupt()
     {
-        using var view = host.Running?.Node.Store.OpenView();
+        using var view = host.Running?.Store.OpenView();
         return view?.Alarms(AlarmType.Corrupt).Count > 0;
     }
 
@@ -179,7 +179,7 @@ internal sealed class Readiness(MemberHost host)
 
         if (!IsDamaged)
         {
-            using var view = member.Node.Store.OpenView();
+            using var view = member.Store.OpenView();
             _ = view.Alarms();
         }
 

@@ -74,8 +74,8 @@ internal sealed class ServerMetrics
     {
         Gauge(
             "etcd_mvcc_db_total_size_in_bytes", "Size of the store before compression. The quota limits it.",
-            static member => member.Store.SizeBytes.Total);
-        Gauge("raft_server_store_disk_bytes", "Size of the store on disk, after compression.", static member => member.Store.DiskBytes);
+            static member => member.Files.SizeBytes.Total);
+        Gauge("raft_server_store_disk_bytes", "Size of the store on disk, after compression.", static member => member.Files.DiskBytes);
         Gauge(
             "etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the live data in the store.",
             static member => member.Rewrites.SizeBytes.InUse);
@@ -83,21 +83,21 @@ internal sealed class ServerMetrics
         Gauge(
             "raft_server_quota_used_bytes", "Size of the store. With quota compaction, size of its keys without their history.",
             static member => member.Space.QuotaUsedBytes);
-        Counter("etcd_mvcc_range_total", "Range reads executed by this member.", static member => member.Node.Store.Operations.Ranges);
-        Counter("etcd_debugging_mvcc_range_total", "Equals etcd_mvcc_range_total.", static member => member.Node.Store.Operations.Ranges);
+        Counter("etcd_mvcc_range_total", "Range reads executed by this member.", static member => member.Store.Operations.Ranges);
+        Counter("etcd_debugging_mvcc_range_total", "Equals etcd_mvcc_range_total.", static member => member.Store.Operations.Ranges);
         Gauge("etcd_disk_defrag_inflight", "Whether the store is being rewritten.", static member => member.Rewrites.IsRunning ? 1 : 0);
-        Gauge("etcd_debugging_auth_revision", "Current revision of the users and roles.", static member => member.Node.Store.Auth.Revision);
-        Counter("etcd_mvcc_put_total", "Puts executed by this member.", static member => member.Node.Store.Operations.Puts);
-        Counter("etcd_mvcc_delete_total", "Range deletes executed by this member.", static member => member.Node.Store.Operations.Deletes);
+        Gauge("etcd_debugging_auth_revision", "Current revision of the users and roles.", static member => member.Store.Auth.Revision);
+        Counter("etcd_mvcc_put_total", "Puts executed by this member.", static member => member.Store.Operations.Puts);
+        Counter("etcd_mvcc_delete_total", "Range deletes executed by this member.", static member => member.Store.Operations.Deletes);
         Counter(
             "etcd_mvcc_txn_total", "Multi-operation transactions executed by this member.",
-            static member => member.Node.Store.Operations.Transactions);
+            static member => member.Store.Operations.Transactions);
         All.ObserveGauge(
-            "etcd_debugging_mvcc_keys_total", "Keys at the current revision.", () => _host.Running?.Node.Store.Summaries.Total?.Keys);
-        Gauge("etcd_debugging_mvcc_current_revision", "Current revision of the store.", static member => member.Node.Store.Revision);
+            "etcd_debugging_mvcc_keys_total", "Keys at the current revision.", () => _host.Running?.Store.Summaries.Total?.Keys);
+        Gauge("etcd_debugging_mvcc_current_revision", "Current revision of the store.", static member => member.Store.Revision);
         Gauge(
             "etcd_debugging_mvcc_compact_revision", "Compacted revision of the store.",
-            static member => member.Node.Store.CompactedRevision);
+            static member => member.Store.CompactedRevision);
         Gauge("raft_server_nospace_alarms", "Active NOSPACE alarms in the cluster.", static member => Alarms(member, AlarmType.Nospace));
         Gauge("raft_server_corrupt_alarms", "Active CORRUPT alarms in the cluster.", static member => Alarms(member, AlarmType.Corrupt));
         Counter(
@@ -136,19 +136,19 @@ internal sealed class ServerMetrics
 
     private void AddStandby()
     {
-        Gauge("raft_server_standby", "Whether the cluster is a standby.", static member => member.Node.Store.Standby.IsStandby ? 1 : 0);
+        Gauge("raft_server_standby", "Whether the cluster is a standby.", static member => member.Store.Standby.IsStandby ? 1 : 0);
         Gauge(
             "raft_server_frozen", "Whether the cluster is frozen for the promotion of its standby.",
-            static member => member.Node.Store.Standby is { IsFrozen: true, Pause: null } ? 1 : 0);
+            static member => member.Store.Standby is { IsFrozen: true, Pause: null } ? 1 : 0);
         Gauge(
             "raft_server_standby_lag_seconds", "A standby has all writes of its source that are older than this. 0 in other clusters.",
-            static member => member.Node.Store.Standby.IsStandby ? member.DescribeStandby(TimeProvider.System).LagMs / 1000.0 : 0);
+            static member => member.Store.Standby.IsStandby ? member.DescribeStandby(TimeProvider.System).LagMs / 1000.0 : 0);
         Gauge(
             "raft_server_standby_stalled", "Whether the cluster is a standby that needs a user to follow its source again.",
-            static member => member.Node.Store.Standby.Stall is null ? 0 : 1);
+            static member => member.Store.Standby.Stall is null ? 0 : 1);
         Gauge(
             "raft_server_standby_release_pending", "Whether the source of this standby may still be frozen by an abandoned promotion.",
-            static member => member.Node.Store.Standby.IsReleasePending ? 1 : 0);
+            static member => member.Store.Standby.IsReleasePending ? 1 : 0);
     }
 
     private void AddVersions()
@@ -181,7 +181,7 @@ internal sealed class ServerMetrics
 
     private static int Alarms(RunningMember member, AlarmType type)
     {
-        using var view = member.Node.Store.OpenView();
+        using var view = member.Store.OpenView();
         return view.Alarms(type).Count;
     }
 

@@ -112,7 +112,7 @@ public sealed class RevokedAccessTests
 
         private KV.KVClient Kv => new(_channel);
 
-        private Serving.ConcurrentStore Store => Member.Node.Store;
+        private Serving.ConcurrentStore Store => Member.Store;
 
         private RunningMember Member => server.Application.Services.GetRequiredService<MemberHost>().Require();
 

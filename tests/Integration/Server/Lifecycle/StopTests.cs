@@ -133,7 +133,7 @@ public sealed class StopTests
         var member = server.Application.Services.GetRequiredService<MemberHost>().Require();
         using var channel = GrpcChannel.ForAddress(server.ClientUrl);
         var (kv, maintenance) = (new KV.KVClient(channel), new Maintenance.MaintenanceClient(channel));
-        using var view = member.Store.OpenView();
+        using var view = member.Files.OpenView();
         await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8("first") });
 
         await member.DrainAsync(Stop);
