@@ -14,9 +14,9 @@ internal sealed class CallsPart(BenchmarkPlan plan, CommandPrograms programs, st
 {
     private const string Commands = "commands";
     private const int Rounds = 3, WorstRows = 10;
-    private const double RowRatioGoal = 1.15, MeanRatioGoal = 0.5;
+    private const double RowLeadGoal = 1 / 1.15, MeanLeadGoal = 2;
 
-    private readonly RatioTables _tables = new([.. plan.Servers.Select(static kind => kind.Name)]);
+    private readonly LeadTables _tables = new([.. plan.Servers.Select(static kind => kind.Name)]);
 
     private static string Method => $"""
         One client calls the leader of three members without TLS, over HTTP/2 for gRPC and HTTP/1.1 otherwise. It encodes requests
@@ -67,7 +67,7 @@ internal sealed class CallsPart(BenchmarkPlan plan, CommandPrograms programs, st
         var rows = _tables.ListWorstFirst().ToList();
         if (rows.Count == 0)
             throw new ArgumentException("--only selects no row; give the start of a title, such as KV/Range, /metrics or commands");
-        var text = $"{_tables.FormatMeans(RowRatioGoal)}\n\n{_tables.FormatRows(rows.Take(WorstRows))}";
+        var text = $"{_tables.FormatMeans(RowLeadGoal)}\n\n{_tables.FormatRows(rows.Take(WorstRows))}";
         return new([.. ListTargets(rows[0])], text, HasFailures: false)
         {
             Details = _tables.FormatRows(rows),
@@ -80,8 +80,8 @@ internal sealed class CallsPart(BenchmarkPlan plan, CommandPrograms programs, st
     private IEnumerable<TargetRow> ListTargets(RowName worst)
     {
         foreach (var @interface in _tables.Interfaces)
-            yield return TargetRow.AtMost(MeanRatioGoal, $"{@interface}: mean / etcd", _tables.GetMeanRatio(ServerKind.Raft, @interface));
-        if (_tables.GetRatio(ServerKind.Raft, worst) is { } ratio)
-            yield return TargetRow.AtMost(RowRatioGoal, "worst row / etcd", new([ratio]));
+            yield return TargetRow.AtLeast(MeanLeadGoal, $"{@interface}: mean lead", _tables.GetMeanLead(ServerKind.Raft, @interface));
+        if (_tables.GetLead(ServerKind.Raft, worst) is { } lead)
+            yield return TargetRow.AtLeast(RowLeadGoal, "lead of the worst row", new([lead]));
     }
 }

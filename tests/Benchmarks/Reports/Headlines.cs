@@ -25,10 +25,10 @@ internal static class Headlines
     {
         const string Group = "Every call, with one client";
         foreach (var row in ReadTable(page, "interface"))
-            yield return new(Group, $"{row["interface"]}: mean of {row["rows"]} rows", 1 / ParseMedian(row["raft / etcd, mean"]));
+            yield return new(Group, $"{row["interface"]}: mean of {row["rows"]} rows", ParseMedian(row["mean lead of raft"]));
 
         var worst = ReadTable(page, "row").First();
-        yield return new(Group, $"worst row ({worst["row"]})", 1 / ParseMedian(worst["raft / etcd"]));
+        yield return new(Group, $"worst row ({worst["row"]})", ParseMedian(worst["lead of raft"]));
     }
 
     /// <summary>Returns the rows of the table with this first column. A row maps the titles of the columns to its cells.</summary>

@@ -7,14 +7,14 @@ namespace Raft.Architecture.Tests.Documents;
 public sealed class SpeedChartTests
 {
     private const string Page = """
-        | interface | rows | raft / etcd, mean |
+        | interface | rows | mean lead of raft |
         | --------- | ---: | ----------------: |
-        | gRPC      |  156 |              0.50 |
+        | gRPC      |  156 |                 2 |
 
-        | row    | raft / etcd |
-        | ------ | ----------: |
-        | Hash   |        8.00 |
-        | Defrag |        2.00 |
+        | row    | lead of raft |
+        | ------ | -----------: |
+        | Hash   |        0.125 |
+        | Defrag |         0.50 |
 
         | request | clients |   through |                lead |
         | ------- | ------: | --------: | ------------------: |

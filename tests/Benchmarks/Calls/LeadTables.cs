@@ -7,7 +7,7 @@ namespace Raft.Benchmarks.Calls;
 
 /// <summary>Relates the time of each row to etcd's.</summary>
 /// <param name="servers">The names of all servers that have run.</param>
-internal sealed class RatioTables(IReadOnlyList<string> servers)
+internal sealed class LeadTables(IReadOnlyList<string> servers)
 {
     private readonly ServerFigures _figures = new();
     private readonly HashSet<RowName> _rows = [];
@@ -22,33 +22,33 @@ internal sealed class RatioTables(IReadOnlyList<string> servers)
         _figures.RecorderOf(server)($"{timing.Row}", timing.Milliseconds);
     }
 
-    /// <summary>Returns the ratio of the two medians, or null if etcd lacks the row.</summary>
-    public double? GetRatio(string server, RowName row) => GetTimes(server, row).Median / GetTimes(ServerKind.Etcd, row).Median;
+    /// <summary>Returns etcd's median time divided by the server's, or null if etcd lacks the row.</summary>
+    public double? GetLead(string server, RowName row) => GetTimes(ServerKind.Etcd, row).Median / GetTimes(server, row).Median;
 
-    /// <summary>Returns all rows by this server's ratio. Those that etcd lacks come last.</summary>
-    public IEnumerable<RowName> ListWorstFirst() => _rows.OrderByDescending(row => GetRatio(ServerKind.Raft, row));
+    /// <summary>Returns all rows by this server's lead. Those that etcd lacks come last.</summary>
+    public IEnumerable<RowName> ListWorstFirst() => _rows.OrderBy(row => GetLead(ServerKind.Raft, row) ?? double.PositiveInfinity);
 
-    public Series GetMeanRatio(string server, string @interface) =>
-        GetMeanTime(server, @interface).RelativeTo(GetMeanTime(ServerKind.Etcd, @interface));
+    public Series GetMeanLead(string server, string @interface) =>
+        GetMeanTime(ServerKind.Etcd, @interface).RelativeTo(GetMeanTime(server, @interface));
 
-    /// <param name="limit">The ratio above which a row counts as behind.</param>
+    /// <param name="limit">The lead below which a row counts as behind.</param>
     public string FormatMeans(double limit) => Markdown.Table(
-        ["interface", "rows", .. Builds.SelectMany(build => new[] { $"{build} / etcd, mean", $"rows above {limit}" })],
+        ["interface", "rows", .. Builds.SelectMany(build => new[] { $"mean lead of {build}", $"rows below {limit:0.##}" })],
         from @interface in Interfaces
         let rows = ListCompared(@interface).ToList()
         where rows.Count > 0
         let cells = Builds.SelectMany(build => new[]
         {
-            GetMeanRatio(build, @interface).FormatMedian(), $"{rows.Count(row => GetRatio(build, row) > limit)}",
+            GetMeanLead(build, @interface).FormatMedian(), $"{rows.Count(row => GetLead(build, row) < limit)}",
         })
         select (string[])[@interface, $"{rows.Count}", .. cells]);
 
     public string FormatRows(IEnumerable<RowName> rows) => Markdown.Table(
-        ["row", .. servers.Select(static server => $"{server} (ms)"), .. Builds.Select(static build => $"{build} / etcd")],
+        ["row", .. servers.Select(static server => $"{server} (ms)"), .. Builds.Select(static build => $"lead of {build}")],
         from row in rows
         let times = servers.Select(server => GetTimes(server, row).FormatMedian())
-        let ratios = Builds.Select(build => Figure.Format(GetRatio(build, row)))
-        select (string[])[row.DoesEtcdWait ? $"{row} (timer)" : $"{row}", .. times, .. ratios]);
+        let leads = Builds.Select(build => Figure.Format(GetLead(build, row)))
+        select (string[])[row.DoesEtcdWait ? $"{row} (timer)" : $"{row}", .. times, .. leads]);
 
     private Series GetTimes(string server, RowName row) => _figures.Of(server, $"{row}");
 
