@@ -38,6 +38,10 @@ internal sealed partial class FolderGraph
         string NamespaceOf(SourceFile file) => $"{rootNamespace}.{file.Folder}".TrimEnd('.');
     }
 
+    /// <summary>All direct dependencies, each with a file that introduces it.</summary>
+    public IEnumerable<(string From, string To, string File)> Uses =>
+        _uses.SelectMany(static from => from.Value.Select(to => (from.Key, to.Key, to.Value)));
+
     /// <summary>
     /// Finds the first folder that is part of a cycle and describes its shortest cycle. Returns null if no folder is part of a cycle. Files
     /// in the same folder may depend on each other.
