@@ -92,6 +92,10 @@ internal sealed class LoadCommand
 
         var pages = options.GetValue(_publish) is { } repository ? new ReportPages(repository) : null;
         pages?.RequireBlockOf(part);
+        var isInChart = part is Part.Calls or Part.Zones or Part.Sizing;
+        if (pages is not null && isInChart && !plan.Servers.Any(static kind => kind.Name == ServerKind.Etcd))
+            throw new ArgumentException("the README's chart compares this part with etcd; add etcd to --servers, or omit --publish");
+
         var setup = await MachineDescription.DescribeAsync(part, plan, commit);
         var report = await (part switch
         {
