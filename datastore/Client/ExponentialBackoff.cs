@@ -3,7 +3,7 @@
 namespace Raft.Client;
 
 /// <summary>A delay that doubles after each failure, from a minimum up to a maximum.</summary>
-public readonly record struct Backoff(TimeSpan Min, TimeSpan Max)
+public readonly record struct ExponentialBackoff(TimeSpan Min, TimeSpan Max)
 {
     /// <param name="earlierFailures">The consecutive failures before the latest one.</param>
     public TimeSpan GetDelay(int earlierFailures)

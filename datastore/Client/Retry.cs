@@ -26,7 +26,7 @@ public sealed record Retry
 
     public async Task<T> RunAsync<T>(Func<Task<T>> attempt, CancellationToken stop)
     {
-        var backoff = new Backoff(DelayMin, DelayMax);
+        var backoff = new ExponentialBackoff(DelayMin, DelayMax);
         var failures = 0;
         long? failingSince = null;
         while (true)

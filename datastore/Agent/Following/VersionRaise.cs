@@ -17,7 +17,7 @@ namespace Raft.Agent.Following;
 internal sealed class VersionRaise(MemberAccess peers, StandbyCluster standby)
 {
     /// <summary>Members that hold their version, or have not been upgraded, can refuse for long.</summary>
-    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromMinutes(1));
+    private static readonly ExponentialBackoff Backoff = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromMinutes(1));
 
     /// <summary>Runs until the standby has the latest version.</summary>
     public async Task RunAsync(CancellationToken stop)

@@ -2,7 +2,6 @@
 
 using Raft.Server.Api.Administration;
 using Raft.Server.Api.Archiving;
-using Raft.Server.Api.Common;
 using Raft.Server.Api.Coordination;
 using Raft.Server.Api.Gateway;
 using Raft.Server.Api.Keys;
@@ -22,7 +21,6 @@ internal static class ApiRegistration
     {
         services.AddRoutingCore();
         services.AddCors();
-        services.AddSingleton<Proposer>();
         services.AddSingleton<KvService>();
         services.AddSingleton<SessionsService>();
         services.AddSingleton<WatchService>();

@@ -8,8 +8,8 @@ using Raft.Server.Lifecycle.Running;
 
 namespace Raft.Server.Calls;
 
-/// <summary>What the state of the member means for a call.</summary>
-internal static class MemberAccess
+/// <summary>Turns the member's state into the errors and the end of a call.</summary>
+internal static class MemberForCalls
 {
     /// <summary>Returns the running member.</summary>
     /// <exception cref="Grpc.Core.RpcException">The member is uninitialized, removed or fenced.</exception>

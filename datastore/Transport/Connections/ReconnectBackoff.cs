@@ -8,7 +8,7 @@ namespace Raft.Transport.Connections;
 /// Exponential backoff with jitter between connection attempts. <see cref="Skip"/> cancels the current delay when the peer is known to be
 /// available.
 /// </summary>
-internal sealed class ReconnectBackoff(Backoff backoff) : IDisposable
+internal sealed class ReconnectBackoff(ExponentialBackoff backoff) : IDisposable
 {
     private readonly SemaphoreSlim _skipped = new(0, 1);
     private int _failures;

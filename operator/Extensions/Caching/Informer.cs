@@ -52,7 +52,7 @@ internal sealed class Informer<T>(
     /// <summary>The number of consecutive failures, over about ten seconds, after which the problem is reported.</summary>
     private const int PersistentFailures = 7;
 
-    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(30));
+    private static readonly ExponentialBackoff Backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(30));
 
     /// <summary>
     /// Client-side watch timeout. The server closes each watch after 290 seconds, so a watch that lasts longer indicates a dead connection.

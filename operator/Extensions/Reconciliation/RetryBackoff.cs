@@ -13,7 +13,7 @@ namespace Raft.Operator.Extensions.Reconciliation;
 /// </remarks>
 internal sealed class RetryBackoff
 {
-    private static readonly Backoff Backoff = new(TimeSpan.FromSeconds(2), TimeSpan.FromMinutes(1));
+    private static readonly ExponentialBackoff Backoff = new(TimeSpan.FromSeconds(2), TimeSpan.FromMinutes(1));
 
     private readonly ConcurrentDictionary<string, int> _failures = new(StringComparer.Ordinal);
 

@@ -121,7 +121,7 @@ internal sealed class Watchdog(Leadership leadership, OperatorSettings settings,
             foreach (var (id, entry) in entries.Where(one => one.Value.Running is null))
             {
                 // KubeOps does not merge duplicates, so each further recovery of the same entry waits twice as long.
-                var delay = new Backoff(DelayMax, 32 * DelayMax).GetDelay(entry.Recoveries);
+                var delay = new ExponentialBackoff(DelayMax, 32 * DelayMax).GetDelay(entry.Recoveries);
                 if (!(now >= Earlier(entry.DueAt, entry.ChangedAt) + delay))
                     continue;
                 (entry.DueAt, entry.ChangedAt, entry.Recoveries) = (null, null, entry.Recoveries + 1);

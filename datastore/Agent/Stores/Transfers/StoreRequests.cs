@@ -16,7 +16,7 @@ internal sealed class StoreRequests(IStoreProvider provider, StoreLimits limits,
     // requests.
     private const int CommitTimeoutFactor = 8;
 
-    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
+    private static readonly ExponentialBackoff Backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(5);
 
     public async Task<T> GetAsync<T>(string verb, string key, Func<CancellationToken, Task<T>> send, CancellationToken cancellationToken)

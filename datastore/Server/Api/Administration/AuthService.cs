@@ -7,10 +7,10 @@ using Raft.KeyValue.Auth;
 using Raft.KeyValue.Requests;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Api.Common;
 using Raft.Server.Calls;
 using Raft.Server.Calls.Admission.Writes;
 using Raft.Server.Calls.Authentication;
+using Raft.Server.Calls.Pipeline;
 using Raft.Server.Calls.Wire;
 using Raft.Server.Lifecycle;
 using Raft.Server.Lifecycle.Running;
@@ -227,7 +227,9 @@ internal sealed class AuthService(
     }
 
     /// <summary>Whether the user already has the requested password. The result is linearizable.</summary>
-    /// <remarks>The <see cref="Calls.Methods.MethodTable"/> must have required the root role, or the duration would let anyone test passwords.</remarks>
+    /// <remarks>
+    /// The <see cref="Calls.Methods.MethodTable"/> must have required the root role, or the duration would let anyone test passwords.
+    /// </remarks>
     private async Task<bool> IsCurrentPasswordAsync(RunningMember member, AuthUserChangePasswordRequest request, ServerCallContext context)
     {
         var user = GetAuth(member).FindUser(request.Name);

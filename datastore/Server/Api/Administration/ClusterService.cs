@@ -3,7 +3,6 @@
 using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
-using Raft.Server.Api.Common;
 using Raft.Server.Calls;
 using Raft.Server.Calls.Pipeline;
 using Raft.Server.Calls.Wire;

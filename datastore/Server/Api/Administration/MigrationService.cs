@@ -3,8 +3,8 @@
 using Grpc.Core;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Api.Common;
 using Raft.Server.Calls;
+using Raft.Server.Calls.Pipeline;
 using Raft.Server.Lifecycle;
 
 namespace Raft.Server.Api.Administration;

@@ -2,10 +2,10 @@
 
 using Grpc.Core;
 using Raft.Protocol.V1;
-using Raft.Server.Api.Common;
 using Raft.Server.Calls;
 using Raft.Server.Calls.Admission.Reads;
 using Raft.Server.Calls.Authentication;
+using Raft.Server.Calls.Pipeline;
 using Raft.Server.Calls.Wire;
 using Raft.Server.Lifecycle;
 

@@ -3,7 +3,6 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Raft.Protocol.Etcd;
-using Raft.Server.Api.Common;
 using Raft.Server.Api.Keys;
 using Raft.Server.Calls;
 using Raft.Server.Calls.Admission.Watches;

@@ -8,7 +8,6 @@ using Raft.KeyValue.Requests;
 using Raft.KeyValue.Standby;
 using Raft.Protocol.Etcd;
 using Raft.Protocol.V1;
-using Raft.Server.Api.Common;
 using Raft.Server.Api.Lists;
 using Raft.Server.Calls;
 using Raft.Server.Calls.Admission.Reads;

@@ -3,10 +3,10 @@
 using Grpc.Core;
 using Raft.Node;
 using Raft.Protocol.Etcd;
-using Raft.Server.Api.Common;
 using Raft.Server.Calls;
 using Raft.Server.Calls.Admission.Watches;
 using Raft.Server.Calls.Authentication;
+using Raft.Server.Calls.Pipeline;
 using Raft.Server.Calls.Reports;
 using Raft.Server.Calls.Wire;
 using Raft.Server.Lifecycle;

@@ -6,7 +6,7 @@ using Raft.Server.Calls.Wire;
 using Raft.Server.Lifecycle.Running;
 using Raft.Server.Settings;
 
-namespace Raft.Server.Api.Common;
+namespace Raft.Server.Calls.Pipeline;
 
 /// <summary>
 /// Cancels a stream whose client requires a leader (see <see cref="RequestMetadata.RequiresLeader"/>) when the member has had no leader

@@ -14,6 +14,7 @@ internal static class PipelineRegistration
         services.AddSingleton<StartGate>();
         services.AddSingleton<MethodGuard>();
         services.AddSingleton<ErrorConverter>();
+        services.AddSingleton<Proposer>();
         services.AddGrpc(grpc =>
         {
             grpc.MaxReceiveMessageSize = options.ReceivedBytesMax;

@@ -8,7 +8,7 @@ using Raft.Server.Calls.Authentication;
 using Raft.Server.Calls.Wire;
 using Raft.Server.Lifecycle.Running;
 
-namespace Raft.Server.Api.Common;
+namespace Raft.Server.Calls.Pipeline;
 
 /// <summary>Proposes commands on behalf of callers. The state machine checks their permissions.</summary>
 internal sealed class Proposer(CallerAuthenticator callers, WriteGate writes)

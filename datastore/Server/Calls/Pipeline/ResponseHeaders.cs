@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Raft.Protocol.Etcd;
 using Raft.Server.Lifecycle.Running;
 
-namespace Raft.Server.Api.Common;
+namespace Raft.Server.Calls.Pipeline;
 
 /// <summary>Fills in response headers.</summary>
 internal static class ResponseHeaders

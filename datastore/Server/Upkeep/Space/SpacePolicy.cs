@@ -96,7 +96,7 @@ internal static class SpacePolicy
 
         // Leave at least half of the time to requests, and more after each rewrite that has not helped.
         var last = facts.LastRewrite ?? new(TimeSpan.MaxValue, TimeSpan.Zero);
-        var backoff = new Backoff(RetryDelayMin, room <= 0 ? FullRetryDelayMax : RetryDelayMax);
+        var backoff = new ExponentialBackoff(RetryDelayMin, room <= 0 ? FullRetryDelayMax : RetryDelayMax);
         var retryDelay = last.Misses == 0 ? TimeSpan.Zero : backoff.GetDelay(last.Misses - 1);
         if (last.Age < last.Duration + retryDelay)
         {

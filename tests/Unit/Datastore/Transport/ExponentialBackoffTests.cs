@@ -4,9 +4,9 @@ using Raft.Client;
 
 namespace Raft.Transport.Tests;
 
-public sealed class BackoffTests
+public sealed class ExponentialBackoffTests
 {
-    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1));
+    private static readonly ExponentialBackoff Backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1));
 
     [Theory]
     [InlineData(0, 100)]
