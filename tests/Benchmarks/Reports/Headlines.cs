@@ -23,12 +23,12 @@ internal static class Headlines
 
     private static IEnumerable<Headline> ReadCalls(string page)
     {
-        const string Group = "Every call, with one client";
+        const string Group = "Every method and command, with one client";
         foreach (var row in ReadTable(page, "interface"))
-            yield return new(Group, $"{row["interface"]}: mean of {row["rows"]} rows", ParseMedian(row["mean lead of raft"]));
+            yield return new(Group, $"{row["interface"]}: mean of {row["rows"]} cases", ParseMedian(row["mean lead of raft"]));
 
         var worst = ReadTable(page, "row").First();
-        yield return new(Group, $"worst row ({worst["row"]})", ParseMedian(worst["lead of raft"]));
+        yield return new(Group, $"worst of these ({worst["row"]})", ParseMedian(worst["lead of raft"]));
     }
 
     /// <summary>Returns the rows of the table with this first column. A row maps the titles of the columns to its cells.</summary>

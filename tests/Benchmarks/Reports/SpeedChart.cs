@@ -28,7 +28,7 @@ internal static class SpeedChart
         var axis = GetPosition(1);
 
         var y = Margin;
-        List<XElement> shapes = [Text(axis, y + Margin, "etcd (logarithmic scale)", new XAttribute("text-anchor", "middle"))];
+        List<XElement> shapes = [Text(axis, y + Margin, "speed, where etcd is 1× (logarithmic)", new XAttribute("text-anchor", "middle"))];
         foreach (var group in headlines.GroupBy(static row => row.Group))
         {
             y += RowHeight;
@@ -51,16 +51,17 @@ internal static class SpeedChart
         const int BarHeight = 13;
         const int Gap = 6;
         var top = baseline - BarHeight + 2;
+        var label = $"{Figure.Format(row.Lead)}×";
         yield return Text(2 * Margin, baseline, row.Title);
         if (row.Lead >= 1)
         {
             yield return Rectangle(axis, top, end - axis, BarHeight, "#0b66a8");
-            yield return Text(end + Gap, baseline, FormattableString.Invariant($"{row.Lead:0.#}× as fast"));
+            yield return Text(end + Gap, baseline, label);
         }
         else
         {
             yield return Rectangle(end, top, axis - end, BarHeight, "#d9620f");
-            yield return Text(axis + Gap, baseline, FormattableString.Invariant($"{1 / row.Lead:0.#}× as slow"));
+            yield return Text(axis + Gap, baseline, label);
         }
     }
 

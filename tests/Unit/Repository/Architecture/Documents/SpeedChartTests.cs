@@ -33,7 +33,8 @@ public sealed class SpeedChartTests
         var leads = Headlines.Read(Page).Select(row => (row.Title, row.Lead));
 
         Assert.Equal(
-            [("puts/s, 64 clients", 3), ("renew, 1 client", 0.25), ("gRPC: mean of 156 rows", 2), ("worst row (Hash)", 0.125)], leads);
+            [("puts/s, 64 clients", 3), ("renew, 1 client", 0.25), ("gRPC: mean of 156 cases", 2), ("worst of these (Hash)", 0.125)],
+            leads);
     }
 
     [Fact]
