@@ -19,7 +19,7 @@ internal static class Headlines
         from row in ReadTable(page, "request")
         where row["through"] == "leader"
         let clients = row["clients"] == "1" ? "1 client" : $"{row["clients"]} clients"
-        select new Headline("Delay in three zones, at the leader", $"{row["request"]}, {clients}", ParseMedian(row["lead"]));
+        select new Headline("Speed of a request in three zones, at the leader", $"{row["request"]}, {clients}", ParseMedian(row["lead"]));
 
     private static IEnumerable<Headline> ReadCalls(string page)
     {
