@@ -14,7 +14,5 @@ public readonly record struct ExponentialBackoff(TimeSpan Min, TimeSpan Max)
 
     /// <summary>Returns between half of the delay and all of it, so that callers that have failed together do not retry together.</summary>
     /// <inheritdoc cref="GetDelay"/>
-#pragma warning disable CA5394 // The jitter is not relevant to security.
     public TimeSpan GetRandomDelay(int earlierFailures) => GetDelay(earlierFailures) * (0.5 + (Random.Shared.NextDouble() / 2));
-#pragma warning restore CA5394
 }
