@@ -173,18 +173,25 @@ public sealed partial class FreeSpaceGuideTests
             var promotion = new MemberPromoteRequest { ID = (await maintenance.StatusAsync(new())).Header.MemberId };
             var members = new Cluster.ClusterClient(cluster.GetChannel(cluster.Members[0]));
             await LocalCluster.WaitUntilAsync("it is a voter", member, async () => await members.MemberPromoteAsync(promotion) is not null);
-            var read = new RangeRequest { Key = ByteString.CopyFromUtf8("unflushed"), Serializable = true };
-            await leader.PutAsync(new() { Key = read.Key });
-            await Until.TrueAsync("the member has the key", async () => (await own.RangeAsync(read)).Count == 1);
+            var (first, second) = (ByteString.CopyFromUtf8("k1"), ByteString.CopyFromUtf8("k2"));
+            var all = new RangeRequest { Key = first, RangeEnd = ByteString.CopyFromUtf8("l"), Serializable = true };
+            await leader.PutAsync(new() { Key = first });
+            await leader.PutAsync(new() { Key = second });
+
+            // After a snapshot, a member may rewrite its store by itself. That must not free space once the volume is full.
+            await maintenance.DefragmentAsync(new());
             var filler = Path.Combine(volume, "filler");
             await ShellAsync($"cat /dev/zero > '{filler}' || true");
 
+            // The deletion fits into the preallocated log, but cannot be flushed.
+            await leader.DeleteRangeAsync(new() { Key = first });
+            await Until.TrueAsync("the member applies the first deletion", async () => (await own.RangeAsync(all)).Count == 1);
             var flush = maintenance.DefragmentAsync(new()).ResponseAsync;
             Assert.Contains("No space left", (await Assert.ThrowsAsync<RpcException>(() => flush)).Status.Detail);
             File.Delete(filler);
 
-            await leader.DeleteRangeAsync(new() { Key = read.Key });
-            await Until.TrueAsync("the member applies the deletion", async () => (await own.RangeAsync(read)).Count == 0);
+            await leader.DeleteRangeAsync(new() { Key = second });
+            await Until.TrueAsync("the member applies the second deletion", async () => (await own.RangeAsync(all)).Count == 0);
         }
         finally
         {
