@@ -7,6 +7,9 @@ namespace Raft.KeyValue.Ports;
 /// <summary>A batch of writes that are applied atomically and in order.</summary>
 public sealed class OrderedBatch
 {
+    /// <summary>The writes that usually follow a large delete, such as the store's state. A full list would double for them.</summary>
+    private const int LaterWrites = 1_000;
+
     private List<OrderedWrite> _writes = [];
     private List<OrderedWrite> _spare = [];
 
@@ -37,7 +40,7 @@ public sealed class OrderedBatch
 
     internal void Add(OrderedWrite write) => _writes.Add(write);
 
-    internal void EnsureCapacity(int count) => _writes.EnsureCapacity(count);
+    internal void Reserve(int writes) => _writes.EnsureCapacity(Count + writes + LaterWrites);
 
     /// <summary>Sorts the writes by key. Each key must occur only once.</summary>
     /// <remarks>
@@ -51,6 +54,10 @@ public sealed class OrderedBatch
             ends[write.Key.Span[0] + 1]++;
         for (var keyspace = 1; keyspace < ends.Length; keyspace++)
             ends[keyspace] += ends[keyspace - 1];
+
+        // The lists swap their roles. Without the same reserve, the spare list would double in a later batch of this size.
+        if (_spare.Capacity < Count)
+            _spare.Capacity = Math.Min(_writes.Capacity, Count + LaterWrites);
 
         CollectionsMarshal.SetCount(_spare, _writes.Count);
         var grouped = CollectionsMarshal.AsSpan(_spare);

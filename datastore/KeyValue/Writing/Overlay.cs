@@ -24,9 +24,6 @@ internal sealed class Overlay : IStateReader
 {
     private const int KeptWritesMax = 10_000;
 
-    /// <summary>The writes that usually follow a large delete, such as the store's state. A full list would double for them.</summary>
-    private const int LaterWrites = 1_000;
-
     /// <summary>
     /// Marks a key in <see cref="_indices"/> that has no write and is not in the committed state. A command is measured before it is
     /// applied, and the version cache does not store absent keys.
@@ -112,7 +109,7 @@ internal sealed class Overlay : IStateReader
     /// </summary>
     public void WriteDistinct(int expectedWrites, Action write)
     {
-        _writes.EnsureCapacity(_writes.Count + expectedWrites + LaterWrites);
+        _writes.Reserve(expectedWrites);
         _isDeferring = IsEmpty;
         if (!_isDeferring)
             _indices.EnsureCapacity(_indices.Count + expectedWrites);
