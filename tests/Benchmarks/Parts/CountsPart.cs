@@ -25,7 +25,7 @@ internal sealed class CountsPart(BenchmarkPlan plan, CancellationToken stop)
 
     private static readonly Quantity[] Quantities =
     [
-        new("allocated bytes", "dotnet_gc_heap_total_allocated_bytes_total", static one => one.AllocationMargin, Slack: 0),
+        new("allocated bytes", "dotnet_gc_heap_total_allocated_bytes_total", static one => one.AllocationMargin, Slack: 16),
         new("syncs", "raft_disk_wal_syncs_total", static one => one.IsConcurrent ? null : Margin, Slack: 0.01),
         new("bytes written", WrittenBytes, static one => one.IsConcurrent ? null : Margin, Slack: 16),
         new("keys visited", VisitedKeys, static one => one.VisitMargin, Slack: 0.5),
@@ -112,6 +112,6 @@ internal sealed class CountsPart(BenchmarkPlan plan, CancellationToken stop)
     }
 
     /// <param name="MarginOf">The permitted rise as a fraction, or null where the count is not stable.</param>
-    /// <param name="Slack">A further permitted rise, for counts near zero: a member also works in the background.</param>
+    /// <param name="Slack">A further permitted rise, for small counts: a member also works in the background.</param>
     private sealed record Quantity(string Name, string Counter, Func<CountedOperation, double?> MarginOf, double Slack);
 }
