@@ -58,20 +58,19 @@ public sealed class HistoryTests
         Assert.Empty(history.Clusters["db"].Run.Kubernetes.Pods);
     }
 
-    /// <summary>A full run adds every third move to a tenth of them.</summary>
+    /// <summary>Only a full run tries all of them. It also adds every third move to a tenth of them.</summary>
     [Fact]
     public void Every_two_moves_after_a_fixed_history_keep_the_promises()
     {
         var histories = Extend(Extend(Fixed));
         var longer = RandomCases.IsFullRun ? Extend(histories.Where((_, index) => index % 10 == 0)) : [];
-        RunAll(
-            histories.Where((_, index) => !RandomCases.IsQuickRun || index % 20 == 0).Concat(longer),
-            (moves, seed) => new HistoryRun(seed).Make(moves).ReinstallAll());
+        var sample = RandomCases.IsQuickRun ? histories.Where((_, index) => index % 20 == 0) : RandomCases.Sample(histories);
+        RunAll(sample.Concat(longer), (moves, seed) => new HistoryRun(seed).Make(moves).ReinstallAll());
     }
 
     [Fact]
     public void Random_histories_keep_the_promises() =>
-        RunAll(Enumerable.Range(0, RandomCases.IsFullRun ? 10_000 : RandomCases.Scale(500)), (_, seed) =>
+        RunAll(Enumerable.Range(0, RandomCases.IsFullRun ? 10_000 : RandomCases.ScaleSlow(500)), (_, seed) =>
         {
             var random = new Random(seed);
             var history = new HistoryRun(seed, replicas: seed % 5 == 0 ? 3 : 1).Make(seed % 4 == 0 ? "install remote db" : "install db");
