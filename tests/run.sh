@@ -10,6 +10,7 @@
 #                                              RunAnalyzers=true. Without a NAME or NEEDS, runs only the short tests: the smoke tests, and
 #                                              those that start no process. QUICK=0 and FULL=1 cancel this option.
 #   tests/run.sh --scenarios                   runs the tests with the Scenario trait; LONG=1 selects their full size
+#   tests/run.sh --slow                        runs the tests with the trait Duration=slow, which OMIT_SLOW=1 omits
 # NEEDS selects tests by their trait Needs, and installs what they need. It lists one or more of:
 #   sdk        no trait
 #   programs   etcd and its clients, kube-apiserver, Helm, Prometheus, MinIO, Swift, network namespaces
@@ -59,6 +60,13 @@ folders_of() {
 }
 
 sources_match() { grep -rqE --include='*.cs' --exclude-dir={bin,obj} "$2" "$1"; }
+
+projects_matching() {
+  local project
+  for project in "${all_projects[@]}"; do
+    if sources_match "$project" "$1"; then echo "$project"; fi
+  done
+}
 
 # follows_short FOLDER PROJECT...: whether `make test` has already run for this folder, and it belongs to one of these projects.
 follows_short() { [ -n "${AFTER_SHORT:-}" ] && [[ " ${*:2} " == *" $(project_of "$1") "* ]]; }
@@ -167,14 +175,12 @@ if [ "${1:-}" = --run ]; then
   exit
 fi
 
-if [ "${1:-}" = --scenarios ]; then
-  names=()
-  for folder in "${all_projects[@]}"; do
-    if grep -rqF --include='*.cs' 'Trait("Scenario"' "$folder"; then names+=("$folder"); fi
-  done
-  # The output of the tests contains their measurements.
-  set -- ${names[@]+"${names[@]}"} -- -trait 'Scenario=*' -showLiveOutput
-fi
+# The output of the scenarios contains their measurements.
+# shellcheck disable=SC2046
+case ${1:-} in
+  --scenarios) set -- $(projects_matching 'Trait\("Scenario"') -- -trait 'Scenario=*' -showLiveOutput ;;
+  --slow) set -- $(projects_matching 'Trait\("Duration", "slow"') -- -trait Duration=slow ;;
+esac
 
 folders=() quick=
 while [ $# -gt 0 ] && [ "$1" != -- ]; do
@@ -197,6 +203,7 @@ done
 for need in programs extras releases; do
   if ! is_selected $need; then set -- "$@" -trait- "Needs=$need"; elif ! is_selected sdk; then set -- "$@" -trait "Needs=$need"; fi
 done
+[ -z "${OMIT_SLOW:-}" ] || set -- "$@" -trait- Duration=slow
 
 need_sdk
 mkdir -p "$logs"
@@ -239,6 +246,7 @@ else
   run_lanes "$@"
   [ -z "$quick" ] || echo 'These were the quick settings; QUICK=0 adds the analyzers, more random cases and the slowest tests.'
 fi
+[ -z "${OMIT_SLOW:-}" ] || echo 'Not run: the slow tests, which `tests/run.sh --slow` runs.'
 [ -z "$omitted" ] || echo "Not run, because they need other programs, which \`make test-all\` installs:$omitted"
 
 passed=0 failed=0 skipped=0

@@ -55,6 +55,7 @@ public sealed class ExerciseTests : IDisposable
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [MemberData(nameof(Stages))]
     public void The_production_rules_and_different_correct_answers_pass(string stage)
     {

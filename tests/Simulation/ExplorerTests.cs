@@ -20,6 +20,7 @@ public sealed class ExplorerTests : IDisposable
     public void Dispose() => _pages.Delete(recursive: true);
 
     [Theory]
+    [Trait("Duration", "slow")]
     [MemberData(nameof(Situations))]
     public void No_order_of_events_violates_a_rule_and_the_lab_reaches_the_same_states(string name)
     {

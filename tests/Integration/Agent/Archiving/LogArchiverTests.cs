@@ -66,6 +66,7 @@ public sealed class LogArchiverTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     [Trait("Scenario", "B5")]
     public async Task A_stopped_archiver_does_not_delay_compaction_and_reports_the_gap_until_the_next_backup()
     {

@@ -15,6 +15,7 @@ public sealed class InterruptedBackupTests
     private static readonly TimeSpan UploadTimeout = TimeSpan.FromMinutes(3);
 
     [Fact]
+    [Trait("Duration", "slow")]
     [Trait("Needs", "programs")]
     public async Task Killing_the_agent_the_source_or_the_leader_during_an_upload_results_in_one_intact_backup()
     {

@@ -96,6 +96,7 @@ public sealed class CommandTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task An_archiver_continues_with_the_cluster_that_replaces_its_own()
     {
         await using var scenario = await BackupScenario.StartAsync();

@@ -10,6 +10,7 @@ namespace Raft.Agent.Tests.Commands;
 public sealed class HangUpTests
 {
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData("env --default-signal=HUP", AgentExitCodes.TemporaryFailure)]
     [InlineData("nohup", 0)]
     public async Task A_restore_removes_its_copy_of_the_data_and_continues_only_under_nohup(string launcher, int exitCode)
@@ -29,6 +30,7 @@ public sealed class HangUpTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task The_status_of_a_snapshot_removes_its_copy_of_the_data()
     {
         await using var scenario = await BackupScenario.StartAsync();

@@ -9,6 +9,7 @@ namespace Raft.Agent.Tests.Commands;
 public sealed class UncoordinatedMachinesTests
 {
     [Fact]
+    [Trait("Duration", "slow")]
     [Trait("Scenario", "machines")]
     public async Task Concurrent_backups_and_archivers_that_are_killed_leave_each_listed_time_restorable()
     {

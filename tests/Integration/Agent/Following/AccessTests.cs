@@ -38,6 +38,7 @@ public sealed class AccessTests
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(true, "root")]
     [InlineData(false, "root")]
     [InlineData(false, "patroni")]

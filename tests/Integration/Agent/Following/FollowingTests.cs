@@ -16,6 +16,7 @@ namespace Raft.Agent.Tests.Following;
 public sealed class FollowingTests
 {
     [Fact]
+    [Trait("Duration", "slow")]
     [Trait("Scenario", "standby")]
     public async Task Every_revision_equals_that_of_etcd_after_random_requests_a_large_delete_and_a_large_expiry()
     {
@@ -130,6 +131,7 @@ public sealed class FollowingTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_restarted_agent_continues_the_comparison()
     {
         await using var pair = new StandbyPair(isEtcd: true);
@@ -177,6 +179,7 @@ public sealed class FollowingTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_standby_still_follows_after_a_recovery_but_its_restored_backup_is_an_ordinary_cluster()
     {
         await using var pair = new StandbyPair(isEtcd: true, standbySize: 2);
@@ -197,6 +200,7 @@ public sealed class FollowingTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task An_agent_that_waits_for_a_member_continues_after_a_recovery_and_adds_it()
     {
         await using var pair = new StandbyPair(isEtcd: true, standbySize: 3);

@@ -15,6 +15,7 @@ namespace Raft.Agent.Tests.Following;
 public sealed class FreezeTests
 {
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_release_is_pending_until_etcd_returns_and_never_follows_a_forced_promotion()
     {
         await using var pair = new StandbyPair(isEtcd: true);
@@ -64,6 +65,7 @@ public sealed class FreezeTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_silent_network_does_not_count_as_the_stop_of_etcd()
     {
         await using var pair = new StandbyPair(isEtcd: true);
@@ -116,6 +118,7 @@ public sealed class FreezeTests
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_standby_is_stalled_and_cannot_be_forced_while_another_one_has_frozen_its_source(bool isEtcd)

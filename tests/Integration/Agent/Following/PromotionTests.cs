@@ -10,6 +10,7 @@ namespace Raft.Agent.Tests.Following;
 public sealed class PromotionTests
 {
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task An_attempt_ends_and_releases_etcd_unless_etcd_stays_unchanged_and_stops_in_time()
     {
         await using var pair = new StandbyPair(isEtcd: true);
@@ -116,6 +117,7 @@ public sealed class PromotionTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_running_member_of_etcd_prevents_the_promotion_even_if_the_endpoints_omit_it()
     {
         await using var pair = new StandbyPair(isEtcd: true, sourceSize: 2);

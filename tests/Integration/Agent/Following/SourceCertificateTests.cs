@@ -37,6 +37,7 @@ public sealed class SourceCertificateTests : IDisposable
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_source_that_rejects_the_certificate_rules_out_a_forced_promotion_until_it_has_stopped()
     {
         await using var source = await LocalCluster.StartAsync(1, SourceFlags);

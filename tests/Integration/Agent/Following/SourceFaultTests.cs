@@ -46,6 +46,7 @@ public sealed class SourceFaultTests(ITestOutputHelper output)
         : [.. Enumerable.Range(0, ScenarioSize.Select(2, 2 * Faults.Length))];
 
     [Theory]
+    [Trait("Duration", "slow")]
     [MemberData(nameof(Seeds))]
     public async Task A_standby_catches_up_within_30_seconds_while_a_majority_of_its_source_is_healthy(int seed)
     {
@@ -65,6 +66,7 @@ public sealed class SourceFaultTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task An_import_resumes_a_broken_watch_and_keeps_its_snapshot()
     {
         await using var pair = new StandbyPair(isEtcd: true, sourceSize: 3);

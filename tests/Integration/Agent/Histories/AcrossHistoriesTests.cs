@@ -28,6 +28,7 @@ public sealed class AcrossHistoriesTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_time_reaches_across_a_restore_and_a_recovery_without_an_ID()
     {
         DateTimeOffset early;
@@ -63,6 +64,7 @@ public sealed class AcrossHistoriesTests : IAsyncLifetime
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData("1000", "--bump-revision=0", "discarded")]
     [InlineData(null, "--hold-cluster-version", "discarded")]
     [InlineData("0", "--bump-revision=0", null)]
@@ -89,6 +91,7 @@ public sealed class AcrossHistoriesTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task Both_writers_report_a_rehearsal_and_only_a_restore_asks_about_its_time()
     {
         DateTimeOffset shared;
@@ -117,6 +120,7 @@ public sealed class AcrossHistoriesTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task The_list_shows_the_size_of_an_earlier_history_and_a_small_bump_warns()
     {
         await _production.WriteAsync("first");
@@ -138,6 +142,7 @@ public sealed class AcrossHistoriesTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task The_tasks_of_the_operator_move_to_a_new_folder_after_the_disk_was_rewound()
     {
         await _production.CopyDiskAsync(_other);

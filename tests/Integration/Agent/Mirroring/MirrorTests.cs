@@ -115,6 +115,7 @@ public sealed class MirrorTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task Splits_a_revision_that_exceeds_the_memory_bound_of_the_target()
     {
         await using var clusters = new MirroredClusters();

@@ -124,6 +124,7 @@ public sealed class RaisedClusterTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_standby_follows_raises_and_its_forced_promotion_stays_above_them()
     {
         await using var pair = new StandbyPair(isEtcd: false);
@@ -160,6 +161,7 @@ public sealed class RaisedClusterTests
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData("put")]
     [InlineData("delete")]
     public async Task A_standby_that_has_missed_a_write_before_a_raise_stalls_instead_of_skipping_it(string missed)

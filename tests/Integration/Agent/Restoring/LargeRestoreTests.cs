@@ -14,6 +14,7 @@ namespace Raft.Agent.Tests.Restoring;
 public sealed class LargeRestoreTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Duration", "slow")]
     [Trait("Scenario", "B7")]
     public async Task Replays_many_commands_with_large_values_and_large_transactions()
     {
@@ -31,6 +32,7 @@ public sealed class LargeRestoreTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     [Trait("Scenario", "B1")]
     public async Task Backs_up_and_restores_a_large_encrypted_store()
     {

@@ -11,6 +11,7 @@ namespace Raft.Agent.Tests.Restoring;
 public sealed class RestoreTaskTests
 {
     [Fact]
+    [Trait("Duration", "slow")]
     [Trait("Scenario", "R1")]
     public async Task Killing_the_agent_or_the_member_during_a_restore_results_in_one_complete_cluster()
     {

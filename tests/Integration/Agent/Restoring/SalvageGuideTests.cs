@@ -19,6 +19,7 @@ public sealed partial class SalvageGuideTests
     private static readonly ByteString All = ByteString.CopyFrom(0);
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData("stopped")]
     [InlineData("killed")]
     [InlineData("killed after noticing")]
@@ -50,6 +51,7 @@ public sealed partial class SalvageGuideTests
 
     /// <summary>The survivor's store lacks the last write, because only the next entry records that it is committed.</summary>
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task After_a_power_failure_a_survivor_is_salvaged_with_the_last_write_that_it_has_served()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 3);

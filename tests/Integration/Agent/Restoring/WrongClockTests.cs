@@ -24,6 +24,7 @@ public sealed class WrongClockTests
 
     /// <summary>The model knows when each write has really happened.</summary>
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_restore_has_the_state_of_its_time_or_fails_and_lists_the_states_that_fit()
     {
         await using var scenario = await BackupScenario.StartAsync();

@@ -14,6 +14,7 @@ public sealed class RandomHistoryTests
         ["/app", "/app/", .. Enumerable.Range(0, 12).Select(number => $"/app/{number}"), "/app/\uffff", "/app0"];
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(1, RollbackSource.History)]
     [InlineData(2, RollbackSource.History)]
     [InlineData(3, RollbackSource.Backup)]

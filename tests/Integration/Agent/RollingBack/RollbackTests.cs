@@ -273,6 +273,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(RollbackSource.History)]
     [InlineData(RollbackSource.Backup)]
     public async Task Rolls_back_a_large_prefix_with_a_small_heap(RollbackSource source)

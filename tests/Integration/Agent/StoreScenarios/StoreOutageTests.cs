@@ -30,6 +30,7 @@ public sealed class StoreOutageTests(ITestOutputHelper output)
     ];
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(StoreKind.Swift, Traits = ["Needs", "programs"])]
     [InlineData(StoreKind.Moto, Traits = ["Needs", "extras"])]
     [InlineData(StoreKind.S3rver, Traits = ["Needs", "extras"])]

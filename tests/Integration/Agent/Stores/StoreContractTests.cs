@@ -33,6 +33,7 @@ public sealed class StoreContractTests
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [MemberData(nameof(Kinds))]
     public async Task A_failed_upload_keeps_the_previous_object_and_is_aborted(StoreKind kind)
     {

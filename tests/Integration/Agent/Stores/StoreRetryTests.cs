@@ -25,6 +25,7 @@ public sealed class StoreRetryTests
         StoreRows.Of(OnePerApi, [StoreFault.Unavailable, StoreFault.TruncatedDownload, StoreFault.StalledDownload]);
 
     [Theory]
+    [Trait("Duration", "slow")]
     [MemberData(nameof(UploadFaults))]
     public async Task An_upload_survives_a_fault_at_each_of_its_requests(StoreKind kind, StoreFault fault)
     {

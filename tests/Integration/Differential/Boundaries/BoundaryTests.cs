@@ -15,6 +15,7 @@ public sealed class BoundaryTests
     private static IEnumerable<IMessage> Requests => BoundaryRequests.All.SelectMany(BoundaryValues.Vary).Distinct();
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task Returns_the_same_results_as_etcd_for_the_boundary_values_of_every_field()
     {
         var requests = new Queue<IMessage>(Requests.Where(IsComparable));

@@ -144,6 +144,7 @@ public sealed class AuditLineTests : IDisposable
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task Every_acknowledged_write_has_one_line_with_its_revision_while_leaders_change()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 3, "--audit-level=writes");

@@ -63,6 +63,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task The_initial_corruption_check_skips_a_store_that_is_too_large_to_hash_in_time()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 1);

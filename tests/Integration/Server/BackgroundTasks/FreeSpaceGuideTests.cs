@@ -30,6 +30,7 @@ public sealed partial class FreeSpaceGuideTests
     /// compaction deletes it as one range, which is larger than the free space.
     /// </summary>
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(400, 256, 60, long.MaxValue)]
     [InlineData(900_000, 256, 70, long.MaxValue)]
     [InlineData(32_000, 384, 135, 16)]

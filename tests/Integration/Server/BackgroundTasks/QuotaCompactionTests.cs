@@ -14,6 +14,7 @@ public sealed class QuotaCompactionTests
     private static readonly string[] Flags = [$"--quota-backend-bytes={QuotaBytes}", "--quota-compaction"];
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task Overwrites_of_many_times_the_quota_never_fail_and_keep_most_of_the_history_that_fits()
     {
         await using var cluster = await LocalCluster.StartAsync(3, Flags);
@@ -27,6 +28,7 @@ public sealed class QuotaCompactionTests
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData("--auto-compaction-retention=1h", true)]
     [InlineData("--auto-compaction-mode=revision --auto-compaction-retention=100000", true)]
     [InlineData("--auto-compaction-retention=1h --quota-compaction=false", false)]

@@ -85,6 +85,7 @@ public sealed class DeadClientTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_lock_that_was_granted_during_an_outage_outlasts_the_timeout_for_idle_connections()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "needs TCP_INFO");

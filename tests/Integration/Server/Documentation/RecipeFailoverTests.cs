@@ -33,6 +33,7 @@ public sealed class RecipeFailoverTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_candidate_that_has_left_a_paused_member_keeps_its_key_when_that_member_continues()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 3);
@@ -53,6 +54,7 @@ public sealed class RecipeFailoverTests
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task With_several_endpoints_all_programs_outlast_a_restart_of_each_member(bool isGraceful)

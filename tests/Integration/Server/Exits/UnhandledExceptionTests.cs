@@ -6,6 +6,7 @@ namespace Raft.Server.Tests.Exits;
 public sealed class UnhandledExceptionTests
 {
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData("bug", "info", 70, "InvalidOperationException: a thread has failed.")]
     [InlineData("bug", "debug", 70, "InvalidOperationException: a thread has failed.")]
     [InlineData("memory", "info", 65, "Raise the member's memory limit")]

@@ -11,6 +11,7 @@ public sealed class HangingStopTests : IDisposable
     private readonly RefusingDisk _disk = new();
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(".wal", 3600, "closing the Raft log")]
     [InlineData(".sst", 15, "saving the store")]
     public async Task A_stop_that_hangs_logs_its_step_and_ends_once_the_store_is_saved(string file, int seconds, string step)

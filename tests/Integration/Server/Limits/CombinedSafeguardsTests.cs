@@ -21,6 +21,7 @@ public sealed class CombinedSafeguardsTests : IAsyncDisposable
     private int _directories;
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task No_member_exits_a_quiet_tenant_is_served_and_the_guide_frees_the_space()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a file system needs root");

@@ -9,6 +9,7 @@ public sealed class LargeCompactionTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(20_000, 1_024, true, false)]
     [InlineData(20_000, 1_024, false, true)]
     [InlineData(45_000, 400, true, true)]

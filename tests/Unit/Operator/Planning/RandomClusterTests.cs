@@ -83,6 +83,7 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
         }));
 
     [Fact]
+    [Trait("Duration", "slow")]
     public void No_kind_of_step_violates_a_safety_rule_by_failing_during_faults_or_a_recovery()
     {
         var kinds = typeof(Step).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Step)) && !type.IsAbstract).ToList();

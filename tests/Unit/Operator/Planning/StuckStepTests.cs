@@ -37,6 +37,7 @@ public sealed class StuckStepTests
 
 
     [Theory]
+    [Trait("Duration", "slow")]
     [MemberData(nameof(Kinds))]
     public void Independent_repairs_complete_and_the_stuck_step_is_reported_and_retried(string kind)
     {

@@ -9,7 +9,7 @@ public sealed class ContinuousIntegrationTests : IDisposable
     private const string Cleanup = "down WIPE=1";
 
     private static readonly string[] Targets =
-        ["test", "lint", "counts", "test-all NEEDS=sdk programs AFTER_SHORT=1 BUILD_IMAGES=1", "up QUICK=1", "e2e QUICK=1"];
+        ["test", "lint", "counts", "test-all NEEDS=sdk programs AFTER_SHORT=1 OMIT_SLOW=1 BUILD_IMAGES=1", "up QUICK=1", "e2e QUICK=1"];
 
     private readonly SimulatedMachine _machine = new();
 

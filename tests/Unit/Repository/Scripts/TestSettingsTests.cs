@@ -72,6 +72,20 @@ public sealed class TestSettingsTests : IDisposable
     }
 
     [Fact]
+    public async Task The_slow_tests_are_omitted_on_request_and_then_run_on_their_own()
+    {
+        File.WriteAllText(_machine.PathOf($"repository/{Project}/Tests.cs"), """[Trait("Duration", "slow")]""");
+
+        var (exitCode, output) = await _machine.ShellAsync("make test-servers PROJECT=Sample OMIT_SLOW=1 && NEEDS=sdk tests/run.sh --slow");
+
+        Assert.True(exitCode == 0, output);
+        Assert.Collection(
+            _machine.Calls.Where(static call => call.StartsWith("run ", StringComparison.Ordinal)),
+            static call => Assert.Matches($"^run {Project} .* -trait- Duration=slow$", call),
+            static call => Assert.Matches($"^run {Project} .* -trait Duration=slow -trait- Needs=", call));
+    }
+
+    [Fact]
     public async Task Without_a_project_only_the_short_tests_run()
     {
         var (exitCode, output) = await _machine.ShellAsync("make test");

@@ -60,6 +60,7 @@ public sealed class HistoryTests
 
     /// <summary>Only a full run tries all of them. It also adds every third move to a tenth of them.</summary>
     [Fact]
+    [Trait("Duration", "slow")]
     public void Every_two_moves_after_a_fixed_history_keep_the_promises()
     {
         var histories = Extend(Extend(Fixed));
@@ -69,6 +70,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public void Random_histories_keep_the_promises() =>
         RunAll(Enumerable.Range(0, RandomCases.IsFullRun ? 10_000 : RandomCases.ScaleSlow(500)), (_, seed) =>
         {

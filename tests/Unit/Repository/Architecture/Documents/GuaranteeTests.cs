@@ -27,6 +27,16 @@ public sealed partial class GuaranteeTests
         });
 
     [Fact]
+    public void No_linked_test_is_left_to_the_extended_run() =>
+        Assert.All(TestLink().Matches(Page), link =>
+        {
+            var code = File.ReadAllText(Path.Combine(Repository.Root, link.Groups["path"].Value));
+            var test = TestMethod().Matches(code).First(test => test.Groups["name"].Value == link.Groups["method"].Value);
+
+            Assert.DoesNotContain("""Trait("Duration", "slow")""", test.Value, StringComparison.Ordinal);
+        });
+
+    [Fact]
     public void Each_item_and_each_row_of_the_two_tables_links_to_a_test()
     {
         var promises = Page.Split("\n## ").Skip(1).SelectMany(FindPromises).ToList();
