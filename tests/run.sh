@@ -179,7 +179,7 @@ fi
 # shellcheck disable=SC2046
 case ${1:-} in
   --scenarios) set -- $(projects_matching 'Trait\("Scenario"') -- -trait 'Scenario=*' -showLiveOutput ;;
-  --slow) set -- $(projects_matching 'Trait\("Duration", "slow"') -- -trait Duration=slow ;;
+  --slow) set -- $(projects_matching '^ *\[Trait\("Duration", "slow"') -- -trait Duration=slow ;;
 esac
 
 folders=() quick=

@@ -16,6 +16,7 @@ public sealed class RevisionWatchTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(true, false)]
     [InlineData(false, true)]
     public async Task Returns_each_deletion_of_a_prefix_although_its_connection_breaks_or_falls_silent(bool isEtcd, bool isSilent)
@@ -66,6 +67,7 @@ public sealed class RevisionWatchTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task Receives_a_response_that_takes_longer_than_it_waits_for_a_silent_member()
     {
         await using var server = await LocalCluster.StartAsync(Etcd);

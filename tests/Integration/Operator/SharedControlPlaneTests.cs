@@ -61,6 +61,7 @@ public sealed class SharedControlPlaneTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_full_and_busy_tenant_disturbs_no_other_and_can_recover()
     {
         await using var busy = CreateServer("busy");

@@ -44,6 +44,7 @@ public sealed class LogArchiverTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_restarted_archiver_continues_from_the_spare_log()
     {
         await using var scenario = await BackupScenario.StartAsync(options: ["--snapshot-count=20", "--memory-limit=256Mi"]);

@@ -86,6 +86,7 @@ public sealed class FreezeTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task The_leases_are_read_before_the_freeze()
     {
         await using var pair = new StandbyPair(isEtcd: true);

@@ -9,6 +9,7 @@ namespace Raft.Agent.Tests.Following;
 public sealed class QuotaTests
 {
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_standby_follows_the_quotas_of_its_source_and_is_promoted_with_the_last_ones()
     {
         await using var pair = new StandbyPair(isEtcd: false);

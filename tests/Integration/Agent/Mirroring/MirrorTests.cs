@@ -279,6 +279,7 @@ public sealed class MirrorTests
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData("put", true)]
     [InlineData("delete", true)]
     [InlineData("lease", false)]

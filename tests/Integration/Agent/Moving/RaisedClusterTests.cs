@@ -235,6 +235,7 @@ public sealed class RaisedClusterTests
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(1, false)]
     [InlineData(Trillion, true)]
     [InlineData(Trillion - 1_000_000_000, true)]

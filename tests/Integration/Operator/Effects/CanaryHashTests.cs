@@ -61,6 +61,7 @@ public sealed class CanaryHashTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_hash_fails_before_its_deadline_if_the_member_goes_silent()
     {
         await using var process = new MemberProcess(_cluster, "store-0", "127.0.0.85", mounted: null);

@@ -114,6 +114,7 @@ public sealed partial class AlertTests
     public static TheoryData<string> Names => [.. Cases.Select(each => each.Name)];
 
     [Theory]
+    [Trait("Duration", "slow")]
     [MemberData(nameof(Names))]
     public async Task Each_alert_fires_only_on_unhealthy_series(string name)
     {

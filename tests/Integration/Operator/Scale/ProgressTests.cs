@@ -14,6 +14,7 @@ public sealed class ProgressTests(ApiServer server)
 
     /// <summary>Both variants of KubeOps drop a queue entry if they cannot find its resource.</summary>
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task An_upgrade_continues_after_a_lost_queue_entry()
     {
         var (hasDeletedPod, lastLoss) = (false, DateTime.MaxValue);
@@ -34,6 +35,7 @@ public sealed class ProgressTests(ApiServer server)
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task An_upgrade_continues_after_a_missed_pod_event()
     {
         using var faults = new ApiFaults();

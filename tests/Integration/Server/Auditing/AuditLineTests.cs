@@ -130,6 +130,7 @@ public sealed class AuditLineTests : IDisposable
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_write_that_times_out_in_the_log_has_an_unknown_result()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 2, "--audit-level=writes", "--election-timeout=3s");

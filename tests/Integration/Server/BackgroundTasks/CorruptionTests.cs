@@ -52,6 +52,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task The_initial_corruption_check_does_not_block_a_full_cluster_restart()
     {
         await using var cluster = await FilledAsync();

@@ -83,6 +83,7 @@ public sealed partial class FreeSpaceGuideTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_lease_that_fills_the_volume_can_be_revoked()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a file system needs root");

@@ -62,6 +62,7 @@ public sealed class ArchiveServiceTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task Follow_confirms_progress_while_idle_and_fails_without_a_quorum()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 2);

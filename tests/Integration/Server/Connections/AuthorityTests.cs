@@ -30,6 +30,7 @@ public sealed class AuthorityTests : IDisposable
     public void Dispose() => _tls.Dispose();
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Accepts_any_authority_header(bool isTls)

@@ -23,6 +23,7 @@ public sealed class DeadClientTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_vanished_machine_loses_its_connections_and_a_paused_process_keeps_them()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "needs TCP_INFO");

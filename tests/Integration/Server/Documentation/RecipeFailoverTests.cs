@@ -9,6 +9,7 @@ namespace Raft.Documentation.Tests;
 public sealed class RecipeFailoverTests
 {
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_holder_and_a_leader_that_reach_no_member_stop_when_they_are_replaced()
     {
         await using var cluster = await LocalCluster.StartAsync(size: 3);

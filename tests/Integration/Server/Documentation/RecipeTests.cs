@@ -154,6 +154,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task The_next_candidate_replaces_a_paused_leader_which_notices_that()
     {
         await using var first = Start("election", "a");
@@ -168,6 +169,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task An_instance_disappears_while_it_is_paused_and_registers_again()
     {
         await using var instance = Start("discovery", "a");

@@ -110,6 +110,7 @@ public sealed class GatewayTests(EmptyCluster empty)
 
     /// <summary>A probe must not restart a member because of a failure elsewhere in the cluster.</summary>
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task Health_checks_report_their_failures_and_can_be_excluded()
     {
         await using var cluster = await LocalCluster.StartAsync(3);

@@ -11,6 +11,7 @@ public sealed class CatchUpTests
     private const string Snapshot = "Received a snapshot";
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Uses_the_spare_log_after_a_restart_of_the_others_or_a_snapshot_if_that_is_damaged(bool isDamaged)

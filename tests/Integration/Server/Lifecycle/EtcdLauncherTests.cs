@@ -134,6 +134,7 @@ public sealed class EtcdLauncherTests : IDisposable
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_survivor_forms_a_new_cluster_that_can_grow_again()
     {
         await using var cluster = await LocalCluster.StartAsync(3);

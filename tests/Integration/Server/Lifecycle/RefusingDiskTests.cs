@@ -73,6 +73,7 @@ public sealed class RefusingDiskTests : IDisposable
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(RefusingDisk.QuotaExceeded, "quota exceeded")]
     [InlineData(RefusingDisk.InputOutputError, "Input/output error")]
     public async Task A_defragmentation_fails_alone(int error, string cause)

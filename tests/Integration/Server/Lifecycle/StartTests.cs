@@ -245,6 +245,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_cluster_can_be_created_while_one_member_does_not_respond()
     {
         await using var cluster = new LocalCluster(ServerProgram.Raft, 3);

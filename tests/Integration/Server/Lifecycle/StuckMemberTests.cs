@@ -82,6 +82,7 @@ public sealed class StuckMemberTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_cluster_whose_volumes_are_all_full_is_repaired_after_all_members_have_restarted()
     {
         _cluster.Restart(Full);

@@ -98,6 +98,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task Incomplete_requests_time_out_and_do_not_block_other_requests()
     {
         await using var cluster = await LocalCluster.StartAsync(1);

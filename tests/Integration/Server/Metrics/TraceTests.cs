@@ -154,6 +154,7 @@ public sealed class TraceTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     [Trait("Needs", "programs")]
     public async Task A_span_of_kube_apiserver_has_a_child_from_this_server()
     {

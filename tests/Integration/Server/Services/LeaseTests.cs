@@ -41,6 +41,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task Revoking_a_large_lease_through_a_follower_returns_after_all_keys_have_been_deleted()
     {
         await using var cluster = await LocalCluster.StartAsync(3, SmallMemory);

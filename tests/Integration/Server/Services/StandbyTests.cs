@@ -59,6 +59,7 @@ public sealed class StandbyTests : IAsyncLifetime
         Assert.Equal(Protocol.ClusterVersion.Oldest, (await Client.StatusAsync(new())).ClusterVersion);
 
     [Fact]
+    [Trait("Duration", "slow")]
     public async Task A_stalled_standby_is_promoted_by_force_only_once_and_only_after_its_source_has_fallen_silent()
     {
         var stalled = await ChangeAsync(new() { Report = new() { HasContact = true, Report = new() { IsStalled = true, Problem = "x" } } });

@@ -9,6 +9,7 @@ public sealed class BruteForceTests
     private static readonly int Histories = RandomCases.Scale(20_000);
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
@@ -31,6 +32,7 @@ public sealed class BruteForceTests
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(false)]
     [InlineData(true)]
     public void The_revision_checker_agrees_with_brute_force_if_all_outcomes_are_known(bool transactions)
@@ -52,6 +54,7 @@ public sealed class BruteForceTests
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(false)]
     [InlineData(true)]
     public void With_unknown_outcomes_no_valid_history_is_rejected_and_few_invalid_ones_are_accepted(bool transactions)

@@ -23,6 +23,7 @@ public sealed class LargeHistoriesTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Duration", "slow")]
     [InlineData(true)]
     [InlineData(false)]
     public void Detects_a_single_wrong_response_in_a_long_history(bool revisions)

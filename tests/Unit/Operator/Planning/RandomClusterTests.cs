@@ -12,6 +12,7 @@ namespace Raft.Operator.Planning.Tests;
 /// RAFT_PLANNING_RUNS=n sets the number of simulations.
 /// </summary>
 [Trait("Cases", "scaled")]
+[Trait("Duration", "slow")]
 public sealed class RandomClusterTests(ITestOutputHelper output)
 {
     private const int StepsWithFaults = 100;
@@ -83,7 +84,6 @@ public sealed class RandomClusterTests(ITestOutputHelper output)
         }));
 
     [Fact]
-    [Trait("Duration", "slow")]
     public void No_kind_of_step_violates_a_safety_rule_by_failing_during_faults_or_a_recovery()
     {
         var kinds = typeof(Step).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Step)) && !type.IsAbstract).ToList();

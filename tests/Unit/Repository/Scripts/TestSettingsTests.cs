@@ -75,6 +75,7 @@ public sealed class TestSettingsTests : IDisposable
     public async Task The_slow_tests_are_omitted_on_request_and_then_run_on_their_own()
     {
         File.WriteAllText(_machine.PathOf($"repository/{Project}/Tests.cs"), """[Trait("Duration", "slow")]""");
+        File.WriteAllText(_machine.PathOf("repository/tests/Simulation/Tests.cs"), """// mentions [Trait("Duration", "slow")]""");
 
         var (exitCode, output) = await _machine.ShellAsync("make test-servers PROJECT=Sample OMIT_SLOW=1 && NEEDS=sdk tests/run.sh --slow");
 

@@ -7,6 +7,7 @@ namespace Raft.Operator.Planning.Tests.Emergencies;
 
 /// <summary>Enumerates the faults of all members. <see cref="EmergencyRun"/> has the promise that each combination must keep.</summary>
 [Trait("Cases", "scaled")]
+[Trait("Duration", "slow")]
 public sealed class EmergencyTests
 {
     private static readonly MemberFault[][] Kinds = [.. MemberFault.All.GroupBy(fault => fault.Kind).Select(kind => kind.ToArray())];

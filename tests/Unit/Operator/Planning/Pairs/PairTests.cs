@@ -9,6 +9,7 @@ namespace Raft.Operator.Planning.Tests.Pairs;
 /// another sample, and RAFT_PLANNING_SEED replays one case.
 /// </summary>
 [Trait("Cases", "scaled")]
+[Trait("Duration", "slow")]
 public sealed class PairTests(ITestOutputHelper output)
 {
     private static readonly Lazy<List<Case>> All = new(() =>

@@ -11,6 +11,8 @@ namespace Raft.Architecture.Tests.Documents;
 /// </summary>
 public sealed partial class GuaranteeTests
 {
+    private const string Slow = """[Trait("Duration", "slow")]""";
+
     private static string Page => File.ReadAllText(Repository.Find("docs/guarantees.md")).ReplaceLineEndings("\n");
 
     private static string[] Patches => Directory.GetFiles(Repository.Find("tests/PlantedFaults"), "*.patch");
@@ -33,7 +35,9 @@ public sealed partial class GuaranteeTests
             var code = File.ReadAllText(Path.Combine(Repository.Root, link.Groups["path"].Value));
             var test = TestMethod().Matches(code).First(test => test.Groups["name"].Value == link.Groups["method"].Value);
 
-            Assert.DoesNotContain("""Trait("Duration", "slow")""", test.Value, StringComparison.Ordinal);
+            // The attribute of a class has no indentation.
+            Assert.DoesNotContain($"\n{Slow}", code, StringComparison.Ordinal);
+            Assert.DoesNotContain(Slow, test.Value, StringComparison.Ordinal);
         });
 
     [Fact]
