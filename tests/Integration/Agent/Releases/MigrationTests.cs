@@ -28,7 +28,6 @@ public sealed class MigrationTests
     }
 
     [Theory]
-    [Trait("Duration", "slow")]
     [InlineData(2, 0)]
     [InlineData(2, 1)]
     [InlineData(2, 2)]

@@ -15,7 +15,6 @@ public sealed partial class ReleasedSalvageTests : IAsyncDisposable
     private readonly LocalCluster _cluster = new(ServerProgram.Raft, size: 1);
 
     [Theory]
-    [Trait("Duration", "slow")]
     [InlineData(Release.First)]
     [InlineData(Release.Second)]
     [InlineData(Release.Third)]

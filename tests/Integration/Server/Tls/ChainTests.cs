@@ -58,7 +58,6 @@ public sealed class ChainTests : IDisposable
     }
 
     [Theory]
-    [Trait("Duration", "slow")]
     [MemberData(nameof(Shapes))]
     public Task Our_clients_accept_only_servers_with_a_valid_chain(int authorities, int anchor) =>
         Assert.AllAsync(Generate(authorities, anchor).Where(chain => chain.Kind != ChainKind.RevokedLeaf), async chain =>
