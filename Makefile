@@ -212,7 +212,7 @@ test-arm64: ## compile the programs for arm64 and run them in an emulator
 test-extended: ## run what .ci/run omits (about four hours)
 ## It adds the slow tests, full sizes, browsers, further object stores, Docker,
 ## arm64 and all scenarios.
-	@NEEDS='sdk programs' NATIVE=1 tests/run.sh --slow
+	@tests/run.sh --slow
 	@FULL=1 tests/run.sh Unit/Datastore Unit/Operator Simulation Differential
 	@FULL=1 tests/run.sh Integration/Server -- -class '*FileFaultTests' -class '*SmallMemoryTests'
 	@$(MAKE) check

@@ -175,11 +175,18 @@ if [ "${1:-}" = --run ]; then
   exit
 fi
 
-# The output of the scenarios contains their measurements.
 # shellcheck disable=SC2046
 case ${1:-} in
-  --scenarios) set -- $(projects_matching 'Trait\("Scenario"') -- -trait 'Scenario=*' -showLiveOutput ;;
-  --slow) set -- $(projects_matching '^ *\[Trait\("Duration", "slow"') -- -trait Duration=slow ;;
+  --scenarios)
+    # The output of the tests contains their measurements.
+    set -- $(projects_matching 'Trait\("Scenario"') -- -trait 'Scenario=*' -showLiveOutput
+    ;;
+  --slow)
+    # The defaults are the settings of `.ci/run`, which omits these tests.
+    NEEDS=${NEEDS:-sdk programs}
+    NATIVE=${NATIVE:-1}
+    set -- $(projects_matching '^ *\[Trait\("Duration", "slow"') -- -trait Duration=slow
+    ;;
 esac
 
 folders=() quick=

@@ -74,16 +74,30 @@ public sealed class TestSettingsTests : IDisposable
     [Fact]
     public async Task The_slow_tests_are_omitted_on_request_and_then_run_on_their_own()
     {
+        _machine.Install("install-programs.sh", "", "repository/tests");
         File.WriteAllText(_machine.PathOf($"repository/{Project}/Tests.cs"), """[Trait("Duration", "slow")]""");
         File.WriteAllText(_machine.PathOf("repository/tests/Simulation/Tests.cs"), """// mentions [Trait("Duration", "slow")]""");
 
-        var (exitCode, output) = await _machine.ShellAsync("make test-servers PROJECT=Sample OMIT_SLOW=1 && NEEDS=sdk tests/run.sh --slow");
+        var (exitCode, output) = await _machine.ShellAsync("make test-servers PROJECT=Sample OMIT_SLOW=1 && tests/run.sh --slow");
 
         Assert.True(exitCode == 0, output);
         Assert.Collection(
             _machine.Calls.Where(static call => call.StartsWith("run ", StringComparison.Ordinal)),
             static call => Assert.Matches($"^run {Project} .* -trait- Duration=slow$", call),
-            static call => Assert.Matches($"^run {Project} .* -trait Duration=slow -trait- Needs=", call));
+            static call => Assert.Matches($"^run {Project} .* -trait Duration=slow -trait- Needs=extras -trait- Needs=releases$", call));
+    }
+
+    [Fact]
+    public async Task The_scenarios_run_only_in_the_projects_that_have_some()
+    {
+        _machine.Install("install-programs.sh", "", "repository/tests");
+        File.WriteAllText(_machine.PathOf($"repository/{Project}/Tests.cs"), """[Trait("Scenario", "B1")]""");
+
+        var (exitCode, output) = await _machine.ShellAsync("tests/run.sh --scenarios");
+
+        Assert.True(exitCode == 0, output);
+        var run = Assert.Single(_machine.Calls, static call => call.StartsWith("run ", StringComparison.Ordinal));
+        Assert.Matches($"^run {Project} .* -trait Scenario=[*] -showLiveOutput$", run);
     }
 
     [Fact]
